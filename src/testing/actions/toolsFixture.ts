@@ -1,4 +1,4 @@
-// What actions may use, for tests: nothing can be reached and nothing is kept but what is given.
+// Action tools for tests. By default, they connect to nothing and store nothing.
 import { HeldPlans } from '../../main/features/stacks/heldPlans.ts'
 import { buildVersion } from '../../main/features/apps/buildVersion.ts'
 import { stackFileTools } from '../../main/features/stacks/stackFile.ts'
@@ -22,7 +22,7 @@ const unexpected = (what: string) => (): never => {
   throw new Error(`the test did not expect ${what}`)
 }
 
-/** Tools that refuse whatever `given` does not bring. */
+/** Tools missing from `overrides` throw or do nothing. */
 export function toolsWith(given: Partial<AllTools>): AllTools {
   const stacks: AllTools['stacks'] = given.stacks ?? {
     plans: new HeldPlans(),
@@ -35,9 +35,9 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
       settle: unexpected('a revision'),
     },
     variables: {
-      keep: unexpected('variables to keep'),
-      forget: unexpected('variables to forget'),
-      kept: unexpected('kept variables'),
+      keep: unexpected('variables to save'),
+      forget: unexpected('variables to delete'),
+      kept: unexpected('saved variables'),
     },
     marks: { keep: async () => {}, kept: () => ({}) },
     images: { of: () => [] },
@@ -52,11 +52,11 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
     stacks,
     stackFile: stackFileTools(stacks),
     findVolumes: unexpected('a volume lookup'),
-    setup: unexpected('a set-up'),
-    logins: unexpected('a registry login'),
+    setup: unexpected('a setup'),
+    logins: unexpected('registry credentials'),
     keptLogin: () => null,
-    picture: unexpected('the live picture'),
-    nodeHost: unexpected('a node link'),
+    picture: unexpected('the cluster state'),
+    nodeHost: unexpected('a node connection'),
     connectedHost: unexpected('a shell'),
     seesLeader: async () => null,
     elsewhere: () => [],
@@ -78,15 +78,15 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
       pullRequest: unexpected('a pull request'),
       look: unexpected('a clone'),
     },
-    keepContext: unexpected('a build context to keep'),
+    keepContext: unexpected('a build context to save'),
     isChanging: () => false,
     figures: () => [],
     unreached: () => new Set(),
     newestImage: unexpected('the newest version of an image'),
     imageUses: { see: () => {}, of: () => [] },
     unlockKeys: {
-      keep: unexpected('a key to keep'),
-      keepBeside: unexpected('another key to keep'),
+      keep: unexpected('a key to save'),
+      keepBeside: unexpected('another key to save'),
       kept: () => null,
       all: () => [],
       settle: () => {},
@@ -103,17 +103,17 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
     },
     backupKeys: { of: () => null, keep: async () => {}, forget: () => {} },
     copies: {
-      add: unexpected('a copy to keep'),
-      read: unexpected('a copy to read'),
-      find: unexpected('a copy'),
-      list: unexpected('copies'),
+      add: unexpected('a data backup to save'),
+      read: unexpected('a data backup to read'),
+      find: unexpected('a data backup'),
+      list: unexpected('data backups'),
       listOwn: unexpected('the backups of this swarm'),
       isOwn: () => true,
       seriesOf: () => [],
       wouldDelete: unexpected('a preview of retention'),
       prune: unexpected('retention'),
       recordLoad: unexpected('the result of a restore'),
-      remove: unexpected('a copy to remove'),
+      remove: unexpected('a data backup to remove'),
     },
     imageRegistry: unexpected('a registry'),
     context: unexpected('a build context'),

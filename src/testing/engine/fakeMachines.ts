@@ -37,8 +37,8 @@ export class FakeMachines {
     const fake = this.#engines.get(name)
     if (fake === undefined) throw new Error(`${name} has no engine`)
     const check = (): void => {
-      if (!alive()) throw new AppError('cancelled', 'That program ended.')
-      if (machine.dead) throw new AppError('ssh.unreachable', `${name} does not answer.`)
+      if (!alive()) throw new AppError('cancelled', 'The client process has exited.')
+      if (machine.dead) throw new AppError('ssh.unreachable', `${name} is not responding.`)
     }
     const ask = async (script: string, options: ShellOptions): Promise<string> => {
       check()
@@ -59,14 +59,14 @@ export class FakeMachines {
         run: async (script, options) => ({ code: 0, stdout: await ask(script, options), stderr: '' }),
         must: ask,
         bytes: () => {
-          throw new Error('not asked here')
+          throw new Error('not supported by this fake')
         },
       }),
       close: async () => {},
     }
   }
 
-  /** `m1 manager`, `m4 worker drain zone=b`, … of the swarm that this machine is in; what else is in it besides. */
+  /** The contents of this machine's swarm. Nodes are formatted as `m1 manager` or `m4 worker drain zone=b`. */
   picture(name: string): { nodes: string[]; networks: string[]; services: string[] } {
     const { swarm } = this.machine(name)
     if (swarm === null) return { nodes: [], networks: [], services: [] }
@@ -85,7 +85,7 @@ export class FakeMachines {
     }
   }
 
-  /** Puts it into a swarm of its own that nobody here knows. */
+  /** Puts the machine into a separate, unrelated swarm. */
   makeForeign(name: string): void {
     this.#api.init(this.machine(name), {})
   }

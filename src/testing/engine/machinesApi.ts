@@ -16,7 +16,7 @@ export interface FakeNode {
   availability: string
   labels: Record<string, string>
   version: number
-  /** When it last changed; left out, long ago. */
+  /** If omitted, the node last changed long ago. */
   updatedAt?: string
 }
 interface SharedSwarm {
@@ -37,17 +37,17 @@ export interface FakeMachine {
   swarm: SharedSwarm | null
   /** The ID for a swarm that this engine creates through the API. Random by default. */
   newSwarmId?: string
-  /** No power: nothing there answers. */
+  /** Simulates a power loss: nothing responds. */
   dead: boolean
   /** Replaces the response to the next matching request. With `after`, the request still takes effect. */
   fault: { readonly path: RegExp; readonly response: FakeResponse; readonly after?: boolean } | null
-  /** So many of the next attempts over the overlay from there get no answer. */
+  /** How many of the next overlay probes from this machine get no response. */
   unheard: number
-  /** Missed the other nodes when it joined: the overlay reaches nobody from there, and nobody reaches it. */
+  /** The machine missed its peers when it joined, so overlay traffic fails in both directions. */
   lonely: boolean
-  /** Lost its part in overlay networks: it makes none. */
+  /** Simulates the Docker bug that prevents a node from creating overlay networks. */
   peerless: boolean
-  /** What a shell there is asked, and what it says. */
+  /** Returns the output of a shell script. */
   shell: (script: string, options: ShellOptions) => Promise<string>
 }
 
@@ -77,7 +77,7 @@ const taskFilters = z.object({
 })
 const execSpec = z.object({ Cmd: z.array(z.string()) })
 
-/** Answers for the engines of all machines. */
+/** Handles the API requests of all machines. */
 export class MachinesApi {
   readonly machines = new Map<string, FakeMachine>()
   readonly #execs = new Map<string, string>()
@@ -183,7 +183,7 @@ export class MachinesApi {
   #info({ name, state, nodeId, swarm, address }: FakeMachine): unknown {
     const node = nodeId === null ? undefined : swarm?.nodes.get(nodeId)
     const managers = [...(swarm?.nodes.values() ?? [])].filter(({ role }) => role === 'manager')
-    // It tells nothing of its swarm then.
+    // A locked engine reports no swarm details.
     if (state === 'locked') {
       return {
         ID: `engine of ${name}`,
@@ -321,7 +321,7 @@ export class MachinesApi {
   }
 
   #node(node: FakeNode): unknown {
-    // As a join leaves it that was cut before its engine had said anything of itself.
+    // The record left by a join that was interrupted before the node reported its description.
     if (node.machine === '') {
       return {
         ID: node.id,
@@ -361,7 +361,7 @@ export class MachinesApi {
     return {}
   }
 
-  /** A worker tells only what is on its own machine: here, the ingress network. */
+  /** A worker lists only its local networks, which here is just the ingress network. */
   #networks(machine: FakeMachine, id: string | undefined, query: URLSearchParams): unknown {
     const isManager = machine.swarm?.nodes.get(machine.nodeId ?? '')?.role === 'manager'
     const made = isManager ? [...this.#swarm(machine).networks.values()] : []
@@ -394,7 +394,7 @@ export class MachinesApi {
   #tasks(machine: FakeMachine, query: URLSearchParams): unknown {
     const { nodes, services } = this.#swarm(machine)
     const filters = taskFilters.parse(JSON.parse(query.get('filters') ?? '{}'))
-    // Nothing is placed here: a node is always empty.
+    // This fake schedules nothing, so nodes are always empty.
     if (filters.node !== undefined) return []
     const wanted = filters.service?.[0] ?? ''
     const network = services.get(wanted)?.spec.TaskTemplate.Networks?.[0]?.Target ?? ''
@@ -408,7 +408,7 @@ export class MachinesApi {
       }))
   }
 
-  /** Every address that the script tries answers, once both machines are heard. */
+  /** Every probed address responds, unless either machine is configured to fail. */
   #fetched(machine: FakeMachine, script: string): string {
     const deaf = machine.lonely || machine.unheard > 0
     machine.unheard = Math.max(0, machine.unheard - 1)

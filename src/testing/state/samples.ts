@@ -1,4 +1,4 @@
-// For tests: small objects as the models have them, with only what matters given.
+// Model fixtures with defaults, so that a test specifies only the relevant fields.
 import type { Network } from '../../shared/model/network.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import * as whole from '../shared/samples.ts'
@@ -24,7 +24,7 @@ export const connected = {
   apiVersion: '1.41',
 } as const
 
-/** Told by its id alone; a manager where it has a manager's standing. */
+/** The hostname defaults to the id. The role is `manager` if `manager` is set. */
 export function sampleNode(part: Partial<SwarmNode> = {}): SwarmNode {
   const id = part.id ?? 'node1'
   return whole.sampleNode({ id, hostname: id, role: part.manager ? 'manager' : 'worker', ...part })
@@ -37,7 +37,7 @@ export const sampleManager = (id: string, reachable = true, leader = false): Swa
     manager: { leader, reachability: reachable ? 'reachable' : 'unreachable', address: '10.0.0.1:2377' },
   })
 
-/** Told by its name alone; its health follows from its figures. */
+/** The id defaults to the name, and the health is derived from the counts. */
 export function sampleService(part: Partial<Service> = {}): Service {
   const service = whole.sampleService({
     id: part.name ?? 'web',
@@ -45,14 +45,14 @@ export function sampleService(part: Partial<Service> = {}): Service {
     mode: { kind: 'replicated', replicas: part.desired ?? 1 },
     running: 1,
     desired: 1,
-    // What is missing is overdue where a test says nothing else.
+    // Missing replicas are overdue by default.
     overdue: Math.max(0, (part.desired ?? 1) - (part.running ?? 1)),
     ...part,
   })
   return { ...service, health: part.health ?? serviceHealthOf(service) }
 }
 
-/** Its phase follows from its states. */
+/** The phase is derived from the current and desired state. */
 export function sampleTask(part: Partial<Task> = {}): Task {
   const task = whole.sampleTask({
     id: 'task1',
@@ -85,7 +85,7 @@ export const sampleInfo: NonNullable<ClusterState['info']> = {
   clockAhead: 0,
 }
 
-/** A synced picture of these objects. */
+/** A synced cluster state with these objects. */
 export function sampleState(parts: {
   nodes?: readonly SwarmNode[]
   services?: readonly Service[]

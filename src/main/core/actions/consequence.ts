@@ -1,4 +1,4 @@
-// The words that previews are made of.
+// Text helpers for action previews.
 import type { Consequence } from '../../../shared/model/operation.ts'
 
 export const consequence = (tone: Consequence['tone'], text: string, detail = ''): Consequence => ({
@@ -19,10 +19,9 @@ export function listed(names: readonly string[], most = 4): string {
   return `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`
 }
 
-/** What a stack's file names comes back. */
 export const comesBack = (stack: string): Consequence =>
   consequence(
     'warn',
     `It belongs to stack ${stack}.`,
-    'The next deploy of that stack creates it again if its file still names it.',
+    'The next deploy of that stack recreates it if it is still in the stack file.',
   )

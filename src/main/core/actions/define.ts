@@ -15,7 +15,7 @@ export interface Asked<Tools = ActionTools> {
 export type PreviewBody = Omit<ActionPreview, 'commands' | 'asOf'> & Partial<Pick<ActionPreview, 'commands'>>
 
 export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
-  /** False if the action opens its own connections. It must not use `asked.engine`, which may not be running yet. */
+  /** False if the action opens its own connections. It must not use `context.engine`, which may not be running yet. */
   readonly needsEngine?: false
   /** Changes nothing. Throws the errors of `run` that can be predicted. */
   readonly preview: (action: Input, asked: Asked<Tools>) => Promise<PreviewBody>

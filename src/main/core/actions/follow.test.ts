@@ -1,4 +1,3 @@
-// Following across a lost link, drains and removals, and the stream of operations.
 import { beforeAll, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -12,7 +11,7 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-test('a lost link is waited out, and said once', async () => {
+test('waits for a lost connection and logs it once', async () => {
   let asked = 0
   const fake = await fakeEngine(({ path }) => (path === '/tasks' ? { body: [] } : undefined))
   const seen: Sighting[] = []
@@ -31,12 +30,12 @@ test('a lost link is waited out, and said once', async () => {
   expect(seen.map(({ log }) => log[0])).toEqual([
     'Waiting for the cluster: The link to lab is lost.',
     undefined,
-    'The link is back',
+    'Connection restored',
   ])
   await fake.close()
 })
 
-test('a connection to a manager that was demoted shows nothing any more, also where it still answers once', async () => {
+test('demoting the connected manager reports that the connection needs another one, even if the node still responds', async () => {
   const lastWord = {
     ID: 'id1',
     Spec: { Role: 'worker', Availability: 'active' },
@@ -57,15 +56,15 @@ test('a connection to a manager that was demoted shows nothing any more, also wh
   }
 })
 
-test('a removal tells tasks that stop from tasks out of reach', () => {
+test('a removal distinguishes stopping tasks from tasks on down nodes', () => {
   expect(removalSighting(2, 3, 0)).toMatchObject({ state: 'running', progress: { done: 1, total: 3 } })
   expect(removalSighting(0, 3, 1)).toMatchObject({
     state: 'converged',
-    detail: 'Removed, its tasks are gone; 1 task on a node that is down ends when it is back',
+    detail: 'Service and tasks removed; 1 task on a down node will stop when the node is back',
   })
 })
 
-test('a drain is done when no task is left, and superseded when someone takes it back', () => {
+test('a drain finishes when no task is left, and is superseded if the node is reactivated', () => {
   const seen = new Set<string>()
   const node = { name: 'node3', availability: 'drain', down: false, jobs: [] } as const
   const leaving = { id: 'b', phase: 'stopping' } as const
@@ -76,7 +75,7 @@ test('a drain is done when no task is left, and superseded when someone takes it
   expect(drainSighting({ ...node, tasks: [{ id: 'a', phase: 'ended' }, leaving] }, seen)).toMatchObject({
     state: 'running',
     progress: { done: 1, total: 2 },
-    detail: '1 task has yet to leave node3',
+    detail: '1 task is still on node3',
   })
   expect(drainSighting({ ...node, down: true, tasks: [leaving] }, seen)).toMatchObject({ state: 'converged' })
   expect(drainSighting({ ...node, tasks: [] }, seen)).toMatchObject({
@@ -103,7 +102,7 @@ test('a drain names the jobs that it does not stop', async () => {
   })
   const drain = followDrain('n3')
   const look = () => drain.look(fake.engine, new Map(), new AbortController().signal)
-  expect((await look()).detail).toBe('1 task has yet to leave node3; the job backup runs to its end first')
+  expect((await look()).detail).toBe('1 task is still on node3; waiting for job backup to finish')
   await look()
   expect(fake.requests.filter(({ path }) => path === '/services')).toHaveLength(1)
   task.Status.State = 'complete'
@@ -130,7 +129,7 @@ const operation = (id: string, detail: string): Operation => ({
   undo: null,
 })
 
-test('operations stream: all first, then what changed and what was cleared', async () => {
+test('the operations stream sends the full list, then changes and removals', async () => {
   const all = new Map([['a', operation('a', 'one')]])
   let announce: (id: string) => void = () => {}
   const end = new AbortController()
@@ -157,7 +156,7 @@ test('operations stream: all first, then what changed and what was cleared', asy
   expect((await items.next()).done).toBe(true)
 })
 
-test('two waiting items become one with the newer state of each', () => {
+test('merging two queued items keeps the newer state of each operation', () => {
   const older = { reset: true, operations: [operation('a', 'old'), operation('b', 'x')], removed: [] }
   const newer = { reset: false, operations: [operation('a', 'new')], removed: ['b'] }
   expect(merge(older, newer)).toMatchObject({

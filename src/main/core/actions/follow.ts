@@ -1,4 +1,4 @@
-// Follows an accepted action with one look a second until it has ended, across losses of the link.
+// Polls an accepted action once a second until it finishes, and waits out lost connections.
 import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Follow } from './accepted.ts'
@@ -13,17 +13,17 @@ import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
 export interface Surroundings {
-  /** An engine that answers; rejects with the link's error while there is none. */
+  /** Rejects with the connection error while disconnected. */
   engine(signal: AbortSignal): Promise<Engine>
   nodes(): Nodes
 }
 
 const everyMs = 1000
 
-/** What the engine does by itself and is looked at from here. */
+/** Changes that Docker carries out and Swarmdeck only polls. */
 export type Followed = Exclude<Follow, { kind: 'nothing' | 'steps' }>
 
-/** Yields each sighting; the last one has another state than `running`. Ends early, without one, when `signal` aborts. */
+/** Yields a status per poll until the state is no longer `running`. If `signal` aborts, there is no final status. */
 export async function* follow(
   what: Followed,
   name: string,
@@ -33,7 +33,7 @@ export async function* follow(
   yield* followBy(followerOf(what, name), surroundings, signal)
 }
 
-/** The same with any follower. Errors: `timeout` if it makes no progress or the cluster stays unreachable. */
+/** Like `follow`, with a custom follower. Errors: `timeout` if it makes no progress or the cluster stays unreachable. */
 export async function* followBy(
   follower: Follower,
   surroundings: Surroundings,
@@ -62,7 +62,7 @@ export async function* followBy(
       await pause(everyMs, signal)
       continue
     }
-    yield awaySince === null ? sighting : { ...sighting, log: ['The link is back', ...sighting.log] }
+    yield awaySince === null ? sighting : { ...sighting, log: ['Connection restored', ...sighting.log] }
     if (sighting.state !== 'running') return
     awaySince = null
     last = sighting
@@ -74,13 +74,13 @@ export async function* followBy(
   }
 }
 
-/** What ends by itself or by the user's hand: the operation goes on in the cluster meanwhile. */
+/** These clear up automatically or when the user reconnects. The change continues in the cluster meanwhile. */
 const passing: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'connection.notConnected',
   'link.lost',
   'timeout',
 ])
-/** What the swarm decided, not what keeps it from deciding. */
+/** Swarm errors that mean a rejection, not an outage. */
 const lasting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'swarm.already',
   'swarm.quorumAtRisk',
@@ -88,7 +88,7 @@ const lasting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'swarm.tokenRefused',
   'swarm.unlockKeyWrong',
 ])
-/** Whether waiting may help: the link is away, or the swarm cannot answer for now. */
+/** Whether a retry may succeed: the connection is down, or the swarm is temporarily unavailable. */
 export const passes = (error: unknown): boolean =>
   error instanceof AppError &&
   !lasting.has(error.code) &&

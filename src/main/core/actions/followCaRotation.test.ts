@@ -1,4 +1,3 @@
-// How far the exchange of the root CA has come, from what the managers say.
 import { describe, expect, it } from 'vitest'
 import type { CaNode, CaRotation } from '../state/caRotation.ts'
 import { caSighting } from './followCaRotation.ts'
@@ -20,32 +19,32 @@ const now = (part: Partial<CaRotation>): CaRotation => ({
   ...part,
 })
 
-describe('a rotation of the CA', () => {
-  it('has not begun while the old root signs', () => {
+describe('CA rotation', () => {
+  it('has not started while the old root is still the issuer', () => {
     expect(caSighting(now({ rotating: false, issuer: 'old' }), 1, 'old')).toMatchObject({
       state: 'running',
       progress: { done: 0, total: 2 },
     })
   })
 
-  it('counts the nodes with a certificate of the new root', () => {
+  it('counts the nodes with a certificate from the new root', () => {
     const nodes = [node('node1', { issuer: 'new' }), node('node2')]
     expect(caSighting(now({ nodes }), 1, 'old')).toEqual({
       state: 'running',
       progress: { done: 1, total: 2 },
-      detail: '1 of 2 nodes have a certificate of the new root; waiting for node2',
+      detail: '1 of 2 nodes have a certificate from the new root CA; waiting for node2',
       log: [],
     })
   })
 
-  it('names the nodes that hold it up', () => {
+  it('names the nodes that block it', () => {
     const nodes = [node('node1', { issuer: 'new' }), node('node2', { ready: false })]
     expect(caSighting(now({ nodes }), 1, 'old').detail).toBe(
-      'Waits for node2: it is down and must come back or be removed',
+      'Waiting for node2: it is down and must come back or be removed',
     )
   })
 
-  it('ends when every node trusts the new root only', () => {
+  it('finishes when every node trusts only the new root', () => {
     const done = { rotating: false, trustRoot: 'new' }
     const half = [node('node1', { issuer: 'new', trustRoot: 'new' }), node('node2', { issuer: 'new' })]
     expect(caSighting(now({ ...done, nodes: half }), 1, 'old').state).toBe('running')
@@ -56,7 +55,7 @@ describe('a rotation of the CA', () => {
     })
   })
 
-  it('does not wait for a node that went down after it was through', () => {
+  it('does not wait for a node that went down after its certificate was renewed', () => {
     const nodes = [
       node('node1', { issuer: 'new', trustRoot: 'new' }),
       node('node2', { issuer: 'new', ready: false }),
@@ -64,7 +63,7 @@ describe('a rotation of the CA', () => {
     expect(caSighting(now({ rotating: false, trustRoot: 'new', nodes }), 1, 'old').state).toBe('converged')
   })
 
-  it('gives way to another one', () => {
+  it('is superseded by another rotation', () => {
     expect(caSighting(now({ round: 2 }), 1, 'old').state).toBe('superseded')
   })
 })

@@ -1,4 +1,4 @@
-// Follows a drain until the node runs no task any more.
+// Follows a drain until no tasks are left on the node.
 import type { Availability } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -15,11 +15,11 @@ interface DrainLook {
   readonly availability: Availability
   readonly down: boolean
   readonly tasks: readonly Pick<Task, 'id' | 'phase'>[]
-  /** Names of jobs that go on here: a drain does not stop them. */
+  /** Names of the jobs running on the node. A drain does not stop them. */
   readonly jobs: readonly string[]
 }
 
-/** GET /nodes/{id} and GET /tasks of that node only; GET /services once for a job that goes on there. */
+/** Polls the node and its tasks. Also calls GET /services once for each job running there. */
 export function followDrain(nodeId: string): Follower {
   const seen = new Set<string>()
   const jobNames = new Map<string, string>()
@@ -38,14 +38,14 @@ export function followDrain(nodeId: string): Follower {
   }
 }
 
-/** @param names by service id, those read before; grows */
+/** @param names cache of job names by service id; this function adds to it */
 async function jobsAmong(
   tasks: readonly Task[],
   names: Map<string, string>,
   engine: Engine,
   signal: AbortSignal,
 ): Promise<string[]> {
-  // Only of a job's task is it wanted that it completes.
+  // Only job tasks have the desired state `complete`.
   const going = tasks.filter(
     ({ phase, desiredState }) => desiredState === 'complete' && (phase === 'running' || phase === 'starting'),
   )
@@ -58,7 +58,7 @@ async function jobsAmong(
   return ids.flatMap((id) => names.get(id) ?? [])
 }
 
-/** @param seen ids of all tasks that were ever seen here during the drain; grows */
+/** @param seen ids of all tasks seen on the node during the drain; this function adds to it */
 export function drainSighting(
   { name, availability, down, tasks, jobs }: DrainLook,
   seen: Set<string>,
@@ -69,23 +69,23 @@ export function drainSighting(
   for (const { id } of left) seen.add(id)
   const progress = { done: seen.size - left.length, total: seen.size }
   if (availability !== 'drain') {
-    const detail = `Someone set ${name} to ${availability} meanwhile`
+    const detail = `Someone set ${name} to ${availability} during the drain`
     return { state: 'superseded', progress, detail, log: [detail] }
   }
   const wanted = left.filter(({ phase }) => phase !== 'stopping')
   if (left.length === 0 || (down && wanted.length === 0)) {
     const detail = down
-      ? `${name} is down; its tasks were given to other nodes`
-      : `${name} is drained: no task runs on it`
+      ? `${name} is down; its tasks were rescheduled to other nodes`
+      : `${name} is drained: no tasks are running on it`
     return { state: 'converged', progress, detail, log: [detail] }
   }
-  const detail = left.length === 1 ? '1 task has yet to leave' : `${left.length} tasks have yet to leave`
+  const detail = left.length === 1 ? '1 task is still on' : `${left.length} tasks are still on`
   const because =
     jobs.length === 0
       ? ''
       : jobs.length === 1
-        ? `; the job ${listed(jobs)} runs to its end first`
-        : `; the jobs ${listed(jobs)} run to their end first`
+        ? `; waiting for job ${listed(jobs)} to finish`
+        : `; waiting for jobs ${listed(jobs)} to finish`
   const timeoutMs = jobs.length > 0 && !down ? JOB_TIMEOUT_MS : TASK_STOP_TIMEOUT_MS
   return {
     state: 'running',

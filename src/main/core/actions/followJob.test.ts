@@ -128,7 +128,7 @@ describe('deadlines', () => {
   })
 })
 
-describe('following the change of a job', () => {
+describe('following a job update', () => {
   let fake: FakeEngine
   afterEach(() => fake.close())
 
@@ -161,7 +161,7 @@ describe('following the change of a job', () => {
     expect((await look([rawTask('old', 1, exitCode)])).state).toBe('running')
   })
 
-  test('reads the output of the failed task by id, and again if the first answer is empty', async () => {
+  test('reads the output of the failed task by id, and retries if the first response is empty', async () => {
     const answers = ['', '2001-01-01T00:00:00.000000000Z  no disk\n']
     const seen = await look([rawTask('old', 1, 0), rawTask('new', 2, 3)], () => ({
       body: Buffer.from(answers.shift() ?? ''),

@@ -93,7 +93,7 @@ export class JobRun {
 
     const isRunning = running.length > 0
     const idleMs = this.#stall.check(isRunning ? null : `${done.size}/${this.#failed.size}`, nowMs, reachable)
-    const state = isRunning ? `The job runs${onNodes(running, nodes)}` : describeWait(look)
+    const state = isRunning ? `The job is running${onNodes(running, nodes)}` : describeWait(look)
     const timeoutMs = STALL_TIMEOUT_MS + this.#stall.pullMs + numberOf(restartPolicy(look, 'Delay')) / 1e6
     if (idleMs >= timeoutMs) return end('failed', `No progress for ${formatTimeout(timeoutMs)}. ${state}`)
     if (nowMs - this.#startedAt >= JOB_TIMEOUT_MS) {

@@ -5,7 +5,7 @@ import { readTasks } from './readTasks.ts'
 import type { Follower, Sighting } from './sighting.ts'
 import { onNodes } from './troubleInWords.ts'
 
-/** GET /tasks by the name they begin with: the engine knows no filter for a service that is gone. */
+/** Filters GET /tasks by name prefix, because Docker cannot filter by a service that no longer exists. */
 export function followRemoval(serviceId: string, name: string): Follower {
   let total = 0
   return {
@@ -22,11 +22,14 @@ export function followRemoval(serviceId: string, name: string): Follower {
   }
 }
 
-/** Whether it still is, or may become, a container. */
+/** Includes tasks whose container has yet to be created. */
 const holdsContainer = ({ phase }: Task): boolean =>
   phase === 'running' || phase === 'starting' || phase === 'stopping'
 
-/** @param outOfReach tasks on nodes that are down, which end when the node is back @param location as in ` on node2` */
+/**
+ * @param unreachable tasks on down nodes, which stop when the node is back
+ * @param location as in ` on node2`
+ */
 export function removalSighting(left: number, total: number, outOfReach: number, location = ''): Sighting {
   const progress = { done: total - left, total }
   if (left > 0) {
@@ -42,7 +45,7 @@ export function removalSighting(left: number, total: number, outOfReach: number,
   const rest =
     outOfReach === 0
       ? ''
-      : `; ${outOfReach === 1 ? '1 task' : `${outOfReach} tasks`} on a node that is down ${outOfReach === 1 ? 'ends' : 'end'} when it is back`
-  const detail = `Removed, its tasks are gone${rest}`
+      : `; ${outOfReach === 1 ? '1 task' : `${outOfReach} tasks`} on a down node will stop when the node is back`
+  const detail = `Service and tasks removed${rest}`
   return { state: 'converged', progress, detail, log: [detail] }
 }

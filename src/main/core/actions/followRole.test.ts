@@ -1,4 +1,3 @@
-// A promotion that does not come to its end by itself.
 import { afterEach, expect, test, vi } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { followRole } from './followRole.ts'
@@ -11,7 +10,7 @@ afterEach(async () => {
   await fake?.close()
 })
 
-/** Follows the promotion of node2, with one look so many seconds after the one before. */
+/** Follows the promotion of node2. `after` advances the clock and polls once. */
 async function looking() {
   vi.useFakeTimers({ toFake: ['Date'] })
   const now: { state: string; reachability?: string } = { state: 'ready' }
@@ -33,30 +32,30 @@ async function looking() {
   return { now, after }
 }
 
-test('a node that the managers do not reach is waited for, and after two minutes the port is named, once in the log', async () => {
+test('waits for an unreachable node and logs the likely blocked port once after two minutes', async () => {
   const { now, after } = await looking()
-  expect(await after(0)).toMatchObject({ state: 'running', detail: 'node2 joins the managers' })
+  expect(await after(0)).toMatchObject({ state: 'running', detail: 'node2 is joining the managers' })
   now.state = 'down'
   expect((await after(110)).detail).toBe('node2 is down; it becomes a manager once it is back')
   const detail =
-    'node2 is down: unless its machine is off, 2377/tcp is most likely closed to it from the managers. Open it there, and node2 becomes a manager by itself; only then can it be demoted again'
+    'node2 is down: unless it is powered off, the managers probably cannot reach its port 2377/tcp. Open that port, and node2 will become a manager automatically. It cannot be demoted until then'
   expect(await after(20)).toMatchObject({ state: 'running', detail, log: [detail] })
   expect(await after(1)).toMatchObject({ state: 'running', detail, log: [] })
   now.state = 'ready'
   now.reachability = 'unreachable'
   expect((await after(1)).detail).toMatch(
-    /^node2 does not answer as a manager: 2377.*, or demote node2 again$/,
+    /^node2 is not responding as a manager: .*2377.*, or demote node2 again$/,
   )
   now.reachability = 'reachable'
-  expect(await after(1)).toMatchObject({ state: 'converged', detail: 'node2 is a manager and answers' })
+  expect(await after(1)).toMatchObject({ state: 'converged', detail: 'node2 is a reachable manager' })
 })
 
-test('a node that was down when it was promoted has its two minutes from when it is back', async () => {
+test('for a node promoted while down, the two minutes start when it is back', async () => {
   const { now, after } = await looking()
   now.state = 'down'
   await after(0)
   expect((await after(3600)).detail).toBe('node2 is down; it becomes a manager once it is back')
   now.state = 'ready'
-  expect((await after(1)).detail).toBe('node2 joins the managers')
+  expect((await after(1)).detail).toBe('node2 is joining the managers')
   expect((await after(121)).detail).toContain('2377/tcp')
 })

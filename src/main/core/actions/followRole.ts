@@ -1,4 +1,4 @@
-// Follows a node that was promoted or demoted until the managers count on it, or no longer do.
+// Follows a promotion or demotion until the node has joined or left the manager quorum.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { getNode } from '../state/read/nodes.ts'
@@ -7,14 +7,14 @@ import type { Follower, Sighting } from './sighting.ts'
 type Role = SwarmNode['role']
 
 /**
- * A node that is ready is a manager within seconds, unless the leader decides nothing for a minute and a half, as after another
- * one came in (Engine 20.10 on a busy machine); milliseconds.
+ * A ready node normally becomes a manager within seconds. But the leader can stall for 90 seconds after
+ * another manager has joined (Engine 20.10 on a busy host).
  */
 const patienceMs = 120_000
 
 /**
- * GET /nodes/{id}. After two minutes, the likely cause of a stuck promotion is reported; the node's engine keeps
- * trying. @param connected the connection leads to that very node
+ * Polls GET /nodes/{id}. After two minutes, reports the likely cause of a stuck promotion. Docker keeps trying.
+ * @param connected whether Swarmdeck is connected through this node
  */
 export function followRole(nodeId: string, role: Role, connected: boolean): Follower {
   let name = nodeId
@@ -26,7 +26,7 @@ export function followRole(nodeId: string, role: Role, connected: boolean): Foll
       try {
         const node = await getNode(engine, nodeId, signal)
         name = node.hostname
-        // Between its last moment as a manager and its first as a worker it still tells of itself.
+        // A demoted node still responds to manager requests for a moment.
         if (connected && role === 'worker' && node.role === 'worker' && node.manager === null) {
           return ended('converged', blindNow(name))
         }
@@ -40,8 +40,9 @@ export function followRole(nodeId: string, role: Role, connected: boolean): Foll
         return { ...seen, detail, log }
       } catch (error) {
         if (!(error instanceof AppError)) throw error
-        if (error.code === 'engine.notFound') return ended('superseded', `Someone removed ${name} meanwhile`)
-        // A worker is not asked about nodes: that it refuses is what was wished for.
+        if (error.code === 'engine.notFound')
+          return ended('superseded', `Someone removed ${name} during the role change`)
+        // Workers reject node requests, so this error confirms the demotion.
         if (connected && role === 'worker' && error.code === 'swarm.notManager') {
           return ended('converged', blindNow(name))
         }
@@ -56,32 +57,32 @@ function roleSighting(
   wanted: Role,
 ): Sighting {
   if (role !== wanted) {
-    return ended('superseded', `Someone made ${hostname} a ${role} meanwhile`)
+    return ended('superseded', `Someone made ${hostname} a ${role} in the meantime`)
   }
   if (wanted === 'worker') {
     if (manager === null) return ended('converged', `${hostname} is a worker`)
     const detail = manager.leader
-      ? `${hostname} hands the lead to another manager`
-      : `The managers still count on ${hostname}`
+      ? `${hostname} is handing over leadership to another manager`
+      : `${hostname} is still part of the manager quorum`
     return going(detail)
   }
-  if (manager?.reachability === 'reachable') return ended('converged', `${hostname} is a manager and answers`)
+  if (manager?.reachability === 'reachable') return ended('converged', `${hostname} is a reachable manager`)
   if (state !== 'ready') return going(`${hostname} is ${state}; it becomes a manager once it is back`)
   return going(
     manager === null
-      ? `${hostname} joins the managers`
-      : `${hostname} does not answer the other managers yet`,
+      ? `${hostname} is joining the managers`
+      : `${hostname} is not responding to the other managers yet`,
   )
 }
 
-/** The managers call a new one back before they take it in; until then the engine refuses to demote it. */
+/** The managers connect back to a new manager before they admit it. Until then, Docker refuses to demote it. */
 function shutOut({ hostname, state, manager }: SwarmNode): string {
-  const now = state === 'ready' ? 'does not answer as a manager:' : `is ${state}: unless its machine is off,`
+  const now = state === 'ready' ? 'is not responding as a manager:' : `is ${state}: unless it is powered off,`
   const way =
     manager === null
-      ? `and ${hostname} becomes a manager by itself; only then can it be demoted again`
+      ? `and ${hostname} will become a manager automatically. It cannot be demoted until then`
       : `or demote ${hostname} again`
-  return `${hostname} ${now} 2377/tcp is most likely closed to it from the managers. Open it there, ${way}`
+  return `${hostname} ${now} the managers probably cannot reach its port 2377/tcp. Open that port, ${way}`
 }
 
 const blindNow = (name: string): string => `${name} is a worker; this connection needs another manager`

@@ -1,4 +1,4 @@
-// Looks at one service and its tasks of the present spec until its change has converged, or its job has finished.
+// Polls a service and its up-to-date tasks until the change has converged or the job has finished.
 import { AppError } from '../../../shared/errors.ts'
 import { at, numberOf } from '../../../shared/util/json.ts'
 import { isJob, isRunOnce, type Service } from '../../../shared/model/service.ts'
@@ -14,7 +14,7 @@ import { hasTurnedBack, ServiceConvergence } from './serviceConvergence.ts'
 import type { Follower, Nodes } from './sighting.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** What the engine does where the spec says nothing; nanoseconds. */
+/** Docker's default for UpdateConfig.Monitor. */
 const usualMonitor = 5e9
 
 interface Reading {
@@ -22,10 +22,10 @@ interface Reading {
   readonly service: ReturnType<typeof normalizeService>
   /** The tasks of its current spec; for a job, of its current run. */
   readonly tasks: readonly Task[]
-  /** Where it has turned back: all of them. */
+  /** After a rollback, all tasks of the service, including those of the failed update. Otherwise empty. */
   readonly tried: readonly Task[]
 }
-/** Undefined where there is no such service. */
+/** Resolves to undefined if the service does not exist. */
 type Read = (engine: Engine, id: string, nodes: Nodes, signal: AbortSignal) => Promise<Reading | undefined>
 
 interface FollowOptions {
@@ -54,13 +54,14 @@ export function followService(
     look: async (engine, nodes, signal) => {
       const reading = await read(engine, serviceId, nodes, signal)
       if (reading === undefined) {
-        const detail = 'Someone removed the service meanwhile'
+        const detail = 'Someone removed the service in the meantime'
         return { state: 'superseded', progress: null, detail, log: [detail] }
       }
       const { raw, ...seen } = reading
       const look = { ...seen, spec: raw.Spec, nodes, nowMs: Date.now() }
       if (asJob || startsRun(seen.service)) {
-        if (skipJob) return { state: 'converged', progress: null, detail: 'The job runs again', log: [] }
+        if (skipJob)
+          return { state: 'converged', progress: null, detail: 'The job is running again', log: [] }
         const run = job.look({ ...look, iteration: iterationOf(raw['JobStatus']) })
         if (run.state !== 'converged' && run.state !== 'failed') return { ...run, timeoutMs }
         const output = await readJobOutput(engine, seen.tasks, run.state === 'failed', signal)
@@ -90,12 +91,11 @@ const readAlone: Read = async (engine, id, nodes, signal) => {
   }
 }
 
-/** A little longer than between two looks of a follower, so that all of them soon look at once. */
+/** Slightly longer than the followers' poll interval, so that they all end up in the same batch. */
 const everyMs = 1200
-/** One reading has this long; milliseconds. */
 const readingMs = 25_000
 
-/** For many services that are followed at once: about one question a second asks for all of them. */
+/** Combines the polls of many followed services into about one request per second. */
 export function readTogether(): Read {
   let next: { readonly ids: Set<string>; readonly readings: Promise<ReadonlyMap<string, Reading>> } | null =
     null
@@ -130,7 +130,7 @@ export function readTogether(): Read {
   }
 }
 
-/** By the id of the service. */
+/** The result is keyed by service id. */
 async function withTasks(
   engine: Engine,
   found: readonly RawService[],

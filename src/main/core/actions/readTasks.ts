@@ -1,4 +1,4 @@
-// Reads the tasks an operation follows: always by a filter, never all of them.
+// Reads the tasks that an operation follows. Always uses a filter, never the full task list.
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { askJson } from '../docker/ask.ts'

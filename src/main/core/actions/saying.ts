@@ -1,9 +1,9 @@
-// Work that tells by a callback what it is doing, as the glimpses of a step.
+// Turns a function with a progress callback into a generator of step progress.
 import type { Glimpse } from './steps.ts'
 
 export type Say = (detail: string, log?: readonly string[]) => void
 
-/** Yields what `work` says as it comes; ends with what it answers, or throws as it does. */
+/** Yields each progress report from `work`, then returns its result or rethrows its error. */
 export async function* saying<T>(work: (say: Say) => Promise<T>): AsyncGenerator<Glimpse, T> {
   const said: Glimpse[] = []
   const state = { open: true }
@@ -16,7 +16,7 @@ export async function* saying<T>(work: (say: Say) => Promise<T>): AsyncGenerator
     state.open = false
     wake()
   })
-  // Awaited at the end; until then nobody else hears of a failure.
+  // Prevents an unhandled rejection until the promise is awaited below.
   working.catch(() => {})
   for (;;) {
     const next = said.shift()

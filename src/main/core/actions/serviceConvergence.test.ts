@@ -35,7 +35,7 @@ const nodes = new Map([
   ['n2', { hostname: 'node2', state: 'down' as const }],
 ])
 
-/** A service of three replicas, one second later with each look. */
+/** By default, the service has three replicas and each poll advances the clock by one second. */
 function watching({ rollback = false, replicas = 3 } = {}) {
   const convergence = new ServiceConvergence(rollback)
   let nowMs = 0
@@ -78,22 +78,22 @@ function watching({ rollback = false, replicas = 3 } = {}) {
 const running = (count: number, prefix = 'a'): Task[] =>
   Array.from({ length: count }, (_, index) => task(`${prefix}${index + 1}`, index + 1, 'running'))
 
-test('without an update status it converges once all run and stay for the monitor period', () => {
+test('without an update status, converges once all tasks have run for the monitor period', () => {
   const look = watching()
   expect(look(running(1))).toMatchObject({
     state: 'running',
     progress: { done: 1, total: 3 },
-    detail: '1 of 3 run',
+    detail: '1 of 3 running',
   })
   expect(look(running(3))).toMatchObject({
     state: 'running',
-    detail: 'All run; watching 5 s more that they stay',
+    detail: 'All tasks running; waiting 5 s to verify that they are stable',
   })
   expect(look(running(3), { after: 4000 })).toMatchObject({ state: 'running' })
-  expect(look(running(3))).toMatchObject({ state: 'converged', detail: 'All 3 tasks run' })
+  expect(look(running(3))).toMatchObject({ state: 'converged', detail: 'All 3 tasks running' })
 })
 
-test('a task that was replaced between two looks did not stay', () => {
+test('a task replaced between two polls restarts the monitor period', () => {
   const look = watching()
   look(running(3))
   look(running(3, 'b'), { after: 4000 })
@@ -101,7 +101,7 @@ test('a task that was replaced between two looks did not stay', () => {
   expect(look(running(3, 'b'), { after: 4000 })).toMatchObject({ state: 'converged' })
 })
 
-test('where a task has failed before, all must run for longer', () => {
+test('after a task failure, tasks must be stable for longer', () => {
   const look = watching({ replicas: 1 })
   look([])
   const failed = task('f', 1, 'failed', { error: 'task: non-zero exit (1)' })
@@ -110,7 +110,7 @@ test('where a task has failed before, all must run for longer', () => {
   expect(look([failed, ...running(1)], { after: 4000 })).toMatchObject({ state: 'converged' })
 })
 
-test('the engine’s own word that an update is complete is enough', () => {
+test('converges as soon as Docker reports the update as completed', () => {
   const look = watching()
   expect(look(running(1), { state: 'updating' })).toMatchObject({ state: 'running' })
   expect(look(running(3), { state: 'updating', after: 60_000 })).toMatchObject({ state: 'running' })
@@ -128,24 +128,24 @@ test('a slow image pull gets an hour more', () => {
   })
 })
 
-test('a scale down waits until the surplus has stopped, unless its node is down', () => {
+test('scaling down waits for the extra tasks to stop, unless their node is down', () => {
   const look = watching({ replicas: 1 })
   const surplus = task('x', 2, 'running', { desiredState: 'remove' })
-  expect(look([...running(1), surplus])).toMatchObject({ state: 'running', detail: '1 task stops' })
+  expect(look([...running(1), surplus])).toMatchObject({ state: 'running', detail: '1 task stopping' })
   const lost = { ...surplus, nodeId: 'n2' }
   look([...running(1), lost])
   expect(look([...running(1), lost], { after: 5000 })).toMatchObject({
     state: 'converged',
-    detail: 'The one task runs',
+    detail: '1 task running',
   })
 })
 
-test('scaled to nothing it is done when nothing runs', () => {
+test('scaling to 0 converges when no tasks are running', () => {
   const look = watching({ replicas: 0 })
-  expect(look([])).toMatchObject({ state: 'converged', detail: 'No task runs, as asked' })
+  expect(look([])).toMatchObject({ state: 'converged', detail: 'No tasks running, as requested' })
 })
 
-test('paused, rolled back and rollback paused are told apart, with the engine’s reason', () => {
+test('distinguishes a paused update, a rollback and a paused rollback, with the reason from Docker', () => {
   expect(watching()(running(2), { state: 'paused', message: 'update paused due to failure' })).toMatchObject({
     state: 'paused',
     detail: 'The update is paused: update paused due to failure',
@@ -163,7 +163,7 @@ test('paused, rolled back and rollback paused are told apart, with the engine’
   })
 })
 
-test('a rollback says why the new version did not start, also once it is complete', () => {
+test('a rollback reports why the new version did not start, even after it completes', () => {
   const look = watching()
   look(running(2), { state: 'updating' })
   const error = 'No such image: web:9'
@@ -178,14 +178,14 @@ test('a rollback says why the new version did not start, also once it is complet
   expect(look(running(3), done)).toMatchObject({ state: 'rolledBack', detail: why })
 })
 
-test('a rollback that was asked for converges', () => {
+test('a requested rollback converges', () => {
   const look = watching({ rollback: true })
   const byHand = { message: 'manually requested rollback' }
   expect(look(running(1), { state: 'rollback_started', ...byHand })).toMatchObject({ state: 'running' })
   expect(look(running(3), { state: 'rollback_completed', ...byHand })).toMatchObject({ state: 'converged' })
 })
 
-test('somebody else’s change takes its place, also a rollback by hand', () => {
+test('is superseded if someone else changes the service or rolls it back', () => {
   const look = watching()
   look(running(1))
   expect(look(running(1), { spec: { image: 'web:9' } })).toMatchObject({ state: 'superseded' })
@@ -200,7 +200,7 @@ test('somebody else’s change takes its place, also a rollback by hand', () => 
   ).toMatchObject({ state: 'superseded' })
 })
 
-test('three failures of one place are called failed, each told once in the log', () => {
+test('fails after three failures in one slot, and logs each once', () => {
   const look = watching({ replicas: 1 })
   const failed = (n: number): Task => task(`f${n}`, 1, 'failed', { error: 'task: non-zero exit (3)' })
   const next = task('next', 1, 'ready', { desiredState: 'ready' })
@@ -216,7 +216,7 @@ test('three failures of one place are called failed, each told once in the log',
   })
 })
 
-test('failures from before the change do not count, and during an update the engine decides', () => {
+test('ignores failures from before the change, and leaves failures during an update to Docker', () => {
   const look = watching({ replicas: 1 })
   const old = [1, 2, 3].map((n) => task(`f${n}`, 1, 'failed'))
   expect(look(old)).toMatchObject({ state: 'running', log: [] })
@@ -225,18 +225,18 @@ test('failures from before the change do not count, and during an update the eng
   expect(updating(old, { state: 'updating' })).toMatchObject({ state: 'running' })
 })
 
-test('a task that failed and is not started again is failed', () => {
+test('fails if a failed task is not restarted', () => {
   const look = watching({ replicas: 1 })
   look([])
   const failed = [task('f', 1, 'failed', { error: 'task: non-zero exit (1)' })]
   expect(look(failed)).toMatchObject({ state: 'running' })
   expect(look(failed, { after: 15_000 })).toMatchObject({
     state: 'failed',
-    detail: expect.stringMatching(/not started again/),
+    detail: expect.stringMatching(/not restarted/),
   })
 })
 
-test('no suitable node is waited for, with the reason, and given up after ten minutes without progress', () => {
+test('waits for a suitable node, gives the reason, and fails after ten minutes without progress', () => {
   const look = watching({ replicas: 1 })
   const stuck = [
     task('p', 1, 'pending', {
@@ -256,7 +256,7 @@ test('no suitable node is waited for, with the reason, and given up after ten mi
   })
 })
 
-test('a global service waits for its tasks and is done when each node’s runs', () => {
+test('a global service converges when a task is running on each node', () => {
   const look = watching()
   const mode = { kind: 'global' } as const
   expect(look([], { mode })).toMatchObject({ state: 'running' })
@@ -274,29 +274,29 @@ describe('a service that runs once', () => {
   const done = (slot: number, second = 0) =>
     task(`done${slot}`, slot, 'complete', { desiredState: 'shutdown', ...at(second) })
 
-  test.each(['none', 'on-failure'] as const)('has converged once its task ended well (%s)', (restart) => {
+  test.each(['none', 'on-failure'] as const)('converges once its task has completed (%s)', (restart) => {
     expect(watching({ replicas: 1 })([done(1)], { restart })).toMatchObject({
       state: 'converged',
       progress: { done: 1, total: 1 },
-      detail: 'The one task ended well',
+      detail: '1 task completed',
     })
   })
 
-  test('is waited for until each of its tasks runs or ended well', () => {
+  test('converges only when every task is running or completed', () => {
     const look = watching({ replicas: 2 })
-    expect(look([done(1)], once)).toMatchObject({ state: 'running', detail: '1 of 2 ended well' })
+    expect(look([done(1)], once)).toMatchObject({ state: 'running', detail: '1 of 2 completed' })
     const other = task('a2', 2, 'running')
     expect(look([done(1), other], once)).toMatchObject({
       state: 'running',
-      detail: 'All run or ended well; watching 5 s more that they stay',
+      detail: 'All tasks running or completed; waiting 5 s to verify that they are stable',
     })
     expect(look([done(1), done(2)], once)).toMatchObject({
       state: 'converged',
-      detail: 'All 2 tasks ended well',
+      detail: 'All 2 tasks completed',
     })
   })
 
-  test('may fail before it ends well', () => {
+  test('may fail before it completes', () => {
     const look = watching({ replicas: 2 })
     look([], once)
     const failed = [1, 2, 3].map((n) => task(`f${n}`, 1, 'failed', at(n)))
@@ -304,14 +304,14 @@ describe('a service that runs once', () => {
     look([...failed.slice(0, 1), next], once)
     expect(look([...failed, done(1, 4), next], once)).toMatchObject({
       state: 'running',
-      detail: '1 of 2 ended well',
+      detail: '1 of 2 completed',
     })
     expect(look([...failed, done(1, 4), done(2)], { ...once, after: 20_000 })).toMatchObject({
       state: 'converged',
     })
   })
 
-  test('has failed where its last task did', () => {
+  test('fails if its last task failed', () => {
     const look = watching({ replicas: 1 })
     look([], once)
     const tasks = [done(1), task('f', 1, 'failed', at(1))]
@@ -319,7 +319,7 @@ describe('a service that runs once', () => {
     expect(look(tasks, { ...once, after: 15_000 })).toMatchObject({ state: 'failed' })
   })
 
-  test('is done on each node of a global one, also where that node is down since', () => {
+  test('in global mode, counts completed tasks on nodes that have gone down since', () => {
     const mode = { kind: 'global' } as const
     const on = (nodeId: string) => ({ ...done(0), id: nodeId, slot: null, nodeId })
     expect(watching()([on('n1'), on('n2')], { ...once, mode })).toMatchObject({
@@ -328,7 +328,7 @@ describe('a service that runs once', () => {
     })
   })
 
-  test('is done although the engine takes its early end for a failure and pauses the update', () => {
+  test('converges even if Docker treats the early exit as a failure and pauses the update', () => {
     const paused = {
       ...once,
       state: 'paused',
@@ -338,17 +338,17 @@ describe('a service that runs once', () => {
     expect(watching({ replicas: 2 })([done(1)], paused)).toMatchObject({ state: 'paused' })
   })
 
-  test('is another than one that is always started again: there an end is none', () => {
-    expect(watching({ replicas: 1 })([done(1)])).toMatchObject({ state: 'running', detail: '0 of 1 run' })
+  test('does not count completed tasks if the restart condition is `any`', () => {
+    expect(watching({ replicas: 1 })([done(1)])).toMatchObject({ state: 'running', detail: '0 of 1 running' })
   })
 })
 
-test('who waits for a health check is told when the first one comes', () => {
+test('reports when the first health check is due', () => {
   const look = watching({ replicas: 1 })
   const check = { Test: ['CMD', 'true'], Interval: 300e9, StartInterval: 5e9, StartPeriod: 60e9 }
   const spec = { TaskTemplate: { ContainerSpec: { Healthcheck: check } } }
   const waiting = task('a', 1, 'starting', { since: new Date(0).toISOString() })
-  expect(look([waiting], { spec }).detail).toBe('0 of 1 run; first health check in 4 s')
+  expect(look([waiting], { spec }).detail).toBe('0 of 1 running; first health check in 4 s')
 })
 
 describe('every wait has a deadline', () => {

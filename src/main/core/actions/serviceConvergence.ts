@@ -1,6 +1,5 @@
-// Tells from repeated looks at a service whether a change of it has converged, the way `docker service update` does:
-// the engine's update status where there is one, else every task of the new spec running and staying so, or ended well where it
-// runs once.
+// Decides whether a service change has converged, as `docker service update` does. Uses Docker's update status
+// if there is one. Otherwise, every up-to-date task must keep running, or complete if the service runs once.
 import { isDeepStrictEqual } from 'node:util'
 import { at, numberOf } from '../../../shared/util/json.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
@@ -12,29 +11,29 @@ import { formatTimeout, STALL_TIMEOUT_MS } from './deadlines.ts'
 import { StallTimer, type Sighting } from './sighting.ts'
 import { describeDownNodes, failureOf, onNodes, troubleOf } from './troubleInWords.ts'
 
-/** One look: the service and only those of its tasks that are of its present spec. */
+/** The result of one poll: the service and the tasks of its current spec. */
 export interface ServiceLook {
   readonly service: Pick<Service, 'mode' | 'restart' | 'constraints' | 'ports' | 'update'>
-  /** The raw spec, to notice that somebody changed it. */
+  /** The raw spec, to detect changes by someone else. */
   readonly spec: unknown
   readonly tasks: readonly Task[]
-  /** Where an update has stopped or goes back: all tasks, of whatever spec. */
+  /** If the update is paused or rolling back: all tasks, regardless of their spec. */
   readonly tried: readonly Task[]
   readonly nodes: ReadonlyMap<
     string,
     Pick<SwarmNode, 'hostname' | 'state'> & Partial<Pick<SwarmNode, 'engineVersion'>>
   >
-  /** How long tasks are watched for failure, and the pause between steps of an update; milliseconds. */
+  /** From UpdateConfig: how long tasks are monitored for failure, and the delay between update batches. */
   readonly monitorMs: number
   readonly delayMs: number
   readonly nowMs: number
 }
 
-/** So often may one place fail before the operation is called failed; the service goes on trying by itself. */
+/** The operation fails after this many failures in one slot. Docker itself keeps retrying. */
 const failuresPerPlace = 3
-/** A place whose task failed and that nobody starts again. */
+/** How long Docker has to replace a failed task. */
 const abandonedMs = 15_000
-/** However short the monitor period: at least this long must all run, and longer where a task has failed before. */
+/** Tasks must keep running for at least this long, even if the monitor period is shorter. */
 const steadyMs = 3000
 const steadyAfterFailureMs = 10_000
 const byHand = /manually requested rollback/i
@@ -45,17 +44,17 @@ type Counted = Pick<Sighting, 'progress' | 'log'> & {
   /** Time since the last progress. */
   readonly idleMs: number
   readonly runningTasks: string
-  /** Places whose task ended well and is not to start again. */
+  /** Slots whose task completed and will not be restarted. */
   readonly ended: ReadonlySet<string>
-  /** What those do that are as asked, after their number. */
+  /** Follows the count, as in `2 of 3 running`. */
   readonly does: string
 }
 
-/** Whether `tried` is needed: after a rollback, the task that failed is none of the present spec. */
+/** Whether `tried` is needed: after a rollback, the failed task does not have the current spec. */
 export const hasTurnedBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
 
-/** Holds what must be remembered from look to look. `rollback`: going back is what was asked. */
+/** Tracks a change across polls. `rollback`: the user requested a rollback. */
 export class ServiceConvergence {
   readonly #rollback: boolean
   #spec: unknown = undefined
@@ -72,7 +71,7 @@ export class ServiceConvergence {
     this.#rollback = rollback
   }
 
-  /** The link was away: the time without a look does not count as time without progress. */
+  /** Call after a lost connection, so that the outage does not count as time without progress. */
   resume(nowMs: number): void {
     this.#stall.skipTo(nowMs)
     this.#settledSince = null
@@ -95,12 +94,12 @@ export class ServiceConvergence {
     const { state, message } = look.service.update
     const backByItself = state.startsWith('rollback') && !this.#rollback && !byHand.test(message)
     if (!backByItself && !isDeepStrictEqual(this.#spec, look.spec)) {
-      return ended('superseded', counted, 'Someone else changed the service meanwhile')
+      return ended('superseded', counted, 'Someone else changed the service in the meantime')
     }
     switch (state) {
       case 'paused':
       case 'rollback_paused': {
-        // A task that ends soon pauses it, also where it ends well; there is nothing left to go on with then.
+        // Docker pauses the update when a task exits early, even successfully. Nothing is left to update then.
         if (counted.settled && counted.ended.size > 0 && !backByItself) break
         const what = state === 'paused' ? 'update' : 'rollback'
         return ended('paused', counted, `The ${what} is paused: ${this.#causeOf(look) ?? message}`)
@@ -118,7 +117,7 @@ export class ServiceConvergence {
     return this.#judge(look, counted)
   }
 
-  /** Why the new version did not start: the task that the engine names, else the latest that failed. */
+  /** Why the new version did not start, based on the task that Docker names or else the last failed task. */
   #causeOf({ service, tried, nodes }: ServiceLook): string | null {
     if (this.#cause !== null) return this.#cause
     const named = /\btask (\w+)/.exec(service.update.message)?.[1]
@@ -137,7 +136,7 @@ export class ServiceConvergence {
   #judge(look: ServiceLook, counted: Counted): Sighting {
     const { state } = look.service.update
     if (counted.settled) {
-      // A task that ended and was replaced between two looks did not stay.
+      // A task that was replaced between two polls was not stable.
       if (this.#settledTasks !== counted.runningTasks) this.#settledSince = null
       this.#settledTasks = counted.runningTasks
       this.#settledSince ??= look.nowMs
@@ -149,8 +148,8 @@ export class ServiceConvergence {
       const down = moving ? findDownNodes(look) : null
       if (down !== null) return going(counted, `Waiting: ${down}`)
       const watching = moving
-        ? `All ${counted.does}; the engine still watches the last ones`
-        : `All ${counted.does}; watching ${Math.ceil(left / 1000)} s more that they stay`
+        ? `All tasks ${counted.does}; Docker is still monitoring the update`
+        : `All tasks ${counted.does}; waiting ${Math.ceil(left / 1000)} s to verify that they are stable`
       return going(counted, watching)
     }
     this.#settledSince = null
@@ -159,11 +158,11 @@ export class ServiceConvergence {
     return going(counted, counted.why === null ? inProgress(look, counted) : `Waiting: ${counted.why}`)
   }
 
-  /** Why it cannot become as asked, or null while it still may. */
+  /** Why the service cannot converge, or null if it still can. */
   #failure(look: ServiceLook, counted: Counted): string | null {
     const { state } = look.service.update
-    const why = counted.why ?? 'the tasks do not start'
-    // While an update goes on, the engine itself decides by its failure action.
+    const why = counted.why ?? 'the tasks are not starting'
+    // During an update, Docker applies the service's failure action.
     if (state === 'updating' || state === 'rollback_started') return null
     const open = [...this.#failed.values()].filter((task) => !counted.ended.has(placeOf(task)))
     const perPlace = Map.groupBy(open, placeOf)
@@ -173,7 +172,7 @@ export class ServiceConvergence {
     if (open.length === 0 || waiting) this.#abandonedSince = null
     else this.#abandonedSince ??= look.nowMs
     const abandoned = this.#abandonedSince !== null && look.nowMs - this.#abandonedSince >= abandonedMs
-    return abandoned ? `It failed and is not started again: ${why}` : null
+    return abandoned ? `A task failed and was not restarted: ${why}` : null
   }
 
   #count(look: ServiceLook): Counted {
@@ -196,7 +195,7 @@ export class ServiceConvergence {
       ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending',
     )
     const running = new Set(wanted.filter(({ phase }) => phase === 'running').map(placeOf)).size
-    // Also on a node that is down by now: what is done is not done again.
+    // Includes nodes that have gone down since, because completed tasks are not rescheduled.
     const over = new Set(endedWell(service, look.tasks).map(placeOf))
     const places = new Set([...wanted.map(placeOf), ...over]).size
     const total = service.mode.kind === 'replicated' ? service.mode.replicas : places
@@ -215,7 +214,7 @@ export class ServiceConvergence {
         .sort()
         .join(),
       ended: over,
-      does: over.size === 0 ? 'run' : running === 0 ? 'ended well' : 'run or ended well',
+      does: over.size === 0 ? 'running' : running === 0 ? 'completed' : 'running or completed',
     }
   }
 }
@@ -232,17 +231,17 @@ function describeStall(look: ServiceLook, { why, settled }: Counted): string {
   const reason = why ?? findDownNodes(look)
   if (reason !== null) return reason
   const starting = tasks.filter(({ phase }) => phase === 'starting')
-  if (starting.length > 0) return `the tasks do not start${onNodes(starting, nodes)}`
+  if (starting.length > 0) return `the tasks are not starting${onNodes(starting, nodes)}`
   const stopping = tasks.filter(({ phase }) => phase === 'stopping')
-  if (stopping.length > 0) return `the tasks do not stop${onNodes(stopping, nodes)}`
+  if (stopping.length > 0) return `the tasks are not stopping${onNodes(stopping, nodes)}`
   if (service.update.state !== 'updating' && service.update.state !== 'rollback_started')
-    return settled || tasks.length > 0 ? 'the tasks do not keep running' : 'the tasks do not start'
+    return settled || tasks.length > 0 ? 'the tasks do not keep running' : 'the tasks are not starting'
   // The task that blocks the update may be of the previous spec, and so not among `tasks`.
   const down = describeDownNodes(
     [...nodes.keys()].map((nodeId) => ({ nodeId })),
     nodes,
   )
-  return `Docker does not finish the update${down === null ? '' : `; ${down}`}`
+  return `Docker has not finished the update${down === null ? '' : `; ${down}`}`
 }
 
 const going = ({ progress, log }: Counted, detail: string): Sighting => ({
@@ -261,13 +260,12 @@ const ended = (state: Sighting['state'], { progress, log }: Counted, detail: str
 
 function allAsAsked({ service }: ServiceLook, { progress, ended: { size }, does }: Counted): string {
   const total = progress?.total ?? 0
-  if (total === 0) return 'No task runs, as asked'
-  const tasks =
-    total === 1 ? `The one task ${size === 0 ? 'runs' : 'ended well'}` : `All ${total} tasks ${does}`
-  return service.mode.kind === 'global' ? `${tasks}, one on each node that fits` : tasks
+  if (total === 0) return 'No tasks running, as requested'
+  const tasks = total === 1 ? `1 task ${size === 0 ? 'running' : 'completed'}` : `All ${total} tasks ${does}`
+  return service.mode.kind === 'global' ? `${tasks}, one on each eligible node` : tasks
 }
 
-/** A task with a health check counts as starting until the first check: who waits for minutes must know it. */
+/** A task stays in `starting` until its first health check. That can take minutes, so show when it is due. */
 function firstCheck({ tasks, spec, nodes, nowMs }: ServiceLook): string {
   const check = at(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
   const [usual, early] = [
@@ -291,7 +289,7 @@ function inProgress(look: ServiceLook, { progress, does }: Counted): string {
   const { tasks, service } = look
   const stopping = tasks.filter(({ phase }) => phase === 'stopping').length
   const { done, total } = progress ?? { done: 0, total: 0 }
-  if (done === total && stopping > 0) return stopping === 1 ? '1 task stops' : `${stopping} tasks stop`
-  const verb = service.update.state === 'rollback_started' ? 'are back' : does
+  if (done === total && stopping > 0) return stopping === 1 ? '1 task stopping' : `${stopping} tasks stopping`
+  const verb = service.update.state === 'rollback_started' ? 'rolled back' : does
   return `${done} of ${total} ${verb}${firstCheck(look)}`
 }

@@ -1,4 +1,4 @@
-// What one look at the cluster says about an operation.
+// The interface for polling an operation, and the status that each poll returns.
 import type { OperationState } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -8,13 +8,13 @@ import { PULL_ALLOWANCE_MS } from './deadlines.ts'
 export interface Sighting {
   /** `running` while there is more to wait for. */
   readonly state: OperationState
-  /** n of m; null where nothing can be counted. */
+  /** Null if there is nothing to count. */
   readonly progress: { readonly done: number; readonly total: number } | null
   /** One clause. */
   readonly detail: string
-  /** What is new since the last look, for the operation's log. */
+  /** New log lines since the last poll. */
   readonly log: readonly string[]
-  /** The cluster does not answer for now; `detail` says why. */
+  /** The cluster is temporarily unreachable; `detail` gives the reason. */
   readonly isAway?: boolean
   /** How long this state may last without progress. Default: `STALL_TIMEOUT_MS`. Infinite if the follower has its own deadline. */
   readonly timeoutMs?: number
@@ -24,7 +24,7 @@ export interface Sighting {
 
 export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 
-/** Looks at whatever is followed. `resume` tells that the link was away since the last look. */
+/** Polls one change. `resume` is called if the connection was lost since the last poll. */
 export interface Follower {
   look(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<Sighting>
   resume(): void
@@ -42,7 +42,11 @@ export class StallTimer {
     return Math.min(this.#pullMs, PULL_ALLOWANCE_MS)
   }
 
-  /** @param state null counts as progress @param tasks those on reachable nodes @returns the time since the last progress */
+  /**
+   * @param state null counts as progress
+   * @param tasks the tasks on reachable nodes
+   * @returns the time since the last progress
+   */
   check(
     state: string | null,
     nowMs: number,

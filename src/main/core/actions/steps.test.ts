@@ -1,4 +1,3 @@
-// The order in which steps are taken, and how long one is tried again where the engine does not do it.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
@@ -11,12 +10,12 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 const minute = 60_000
-// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- nothing is asked of it
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the engine is never called
 const tools = { engine: async () => ({}) as Engine, state: () => emptyClusterState({ state: 'idle' }) }
 const answer = (statusCode: number, message: string): AppError =>
   toAppError({ statusCode, json: { message } }, 'Creating web')
 
-/** Insists on what `attempt` does; null while it still goes on after `ms`. */
+/** Retries `attempt`. Returns null if it is still retrying after `ms`. */
 async function after(ms: number, attempt: () => Promise<string>): Promise<unknown> {
   const stop = new AbortController()
   let end: unknown = null
@@ -37,21 +36,21 @@ async function after(ms: number, attempt: () => Promise<string>): Promise<unknow
   return seen
 }
 
-it('a request that is forbidden is not tried again', async () => {
+it('does not retry a forbidden request', async () => {
   const attempt = vi.fn(async () => Promise.reject(answer(403, 'forbidden by administrative rules')))
   expect(await after(minute, attempt)).toMatchObject({ code: 'engine.invalid' })
   expect(attempt).toHaveBeenCalledTimes(1)
 })
 
-it('an engine that only answers that it failed is given the time of an election, and no more', async () => {
+it('retries server errors only for as long as a leader election can take', async () => {
   const attempt = async (): Promise<string> => Promise.reject(answer(500, 'something broke'))
   expect(await after(4 * minute, attempt)).toBeNull()
   const error = await after(6 * minute, attempt)
   expect(error).toMatchObject({ code: 'engine.failed' })
-  expect(String(error)).toContain('something broke. The engine has answered so for 5 minutes.')
+  expect(String(error)).toContain('something broke. Docker has been returning this error for 5 minutes.')
 })
 
-it('a lost link and a swarm without a leader are waited for as long as it takes', async () => {
+it('keeps retrying while the connection is lost or the swarm has no leader', async () => {
   const lost = async (): Promise<string> => Promise.reject(new AppError('link.lost', 'The link is lost.'))
   const leaderless = async (): Promise<string> =>
     Promise.reject(answer(500, 'The swarm does not have a leader.'))
@@ -59,9 +58,9 @@ it('a lost link and a swarm without a leader are waited for as long as it takes'
   expect(await after(30 * minute, leaderless)).toBeNull()
 })
 
-describe('steps with needs', () => {
+describe('steps with dependencies', () => {
   const closing = { done: () => 'All done', standing: () => 'Half done' }
-  /** A step that ends after so many milliseconds. */
+  /** A step that finishes after `ms`. */
   const step = (id: string, needs: readonly string[], ms: number, error?: AppError): Step => ({
     id,
     title: id,
@@ -95,7 +94,7 @@ describe('steps with needs', () => {
     return { seen, error }
   }
 
-  it('run side by side once what they need is done, and their progress is summed up', async () => {
+  it('run in parallel once their dependencies are done, and sum their progress', async () => {
     const { seen } = await all([
       step('a', [], 5),
       step('b', ['a'], 5),
@@ -107,7 +106,7 @@ describe('steps with needs', () => {
     expect(seen.at(-1)).toMatchObject({ state: 'converged', progress: { done: 4, total: 4 } })
   })
 
-  it('are left out only where they need one that failed', async () => {
+  it('are skipped only if they depend on a failed step', async () => {
     const broken = new AppError('timeout', 'b is silent.')
     const { seen, error } = await all([
       step('a', [], 5),
@@ -120,7 +119,7 @@ describe('steps with needs', () => {
     expect(error).toMatchObject({ code: 'timeout', message: 'b is silent. Half done.' })
   })
 
-  it('begin once what they need is accepted by the cluster, which is followed meanwhile', async () => {
+  it('start once Docker has accepted their dependency, while it is still being followed', async () => {
     const followed: Step = {
       ...step('a', [], 5),
       take: async function* () {
@@ -134,7 +133,7 @@ describe('steps with needs', () => {
     expect(seen.at(-1)).toMatchObject({ state: 'converged' })
   })
 
-  it('that are done already are not taken again, and no new ones begin after a stop', async () => {
+  it('do not run again if already done, and do not start after a stop', async () => {
     const before: Step = {
       ...step('a', [], 5, new AppError('internal', 'taken')),
       already: async () => 'It was there',

@@ -1,6 +1,5 @@
-// Takes the steps of an action, in order or side by side, and says how it stands after each change: what was done, what was
-// left out when the user stopped it, and what was put back. Running the same steps again resumes: each looks first whether it
-// is done already.
+// Runs the steps of an action in sequence or in parallel, and reports which were done, skipped or reverted.
+// Running the same steps again resumes the action, because each step first checks whether it is already done.
 import { AppError } from '../../../shared/errors.ts'
 import type { OperationStep } from '../../../shared/model/operation.ts'
 import { RETRY_TIMEOUT_MS, unreachableError } from './deadlines.ts'
@@ -11,59 +10,57 @@ import type { StepSighting, StepTools } from './accepted.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
-/** What is seen while a step is under way. */
 export interface Glimpse {
   readonly detail: string
   readonly progress?: StepSighting['progress']
   readonly log?: readonly string[]
-  /** The cluster does the rest by itself: steps that need this one begin while it is followed. */
+  /** Docker does the rest, so dependent steps can start while this step is still being followed. */
   readonly isAccepted?: boolean
-  /** The cluster does not answer for now; `detail` says why. */
+  /** The cluster is temporarily unreachable; `detail` gives the reason. */
   readonly isAway?: boolean
 }
 
-/** How a step ended. `superseded`: someone else decided otherwise. */
+/** `superseded`: someone else made a conflicting change. */
 export type Outcome =
   | { readonly state: 'done' | 'skipped' | 'superseded'; readonly detail: string }
-  /** Not done, because the user asked to stop. `step`: how it stands all the same. */
+  /** The user stopped the operation. `step` overrides the status shown for the step. */
   | { readonly state: 'stopped'; readonly step?: Pick<OperationStep, 'state' | 'detail'> }
   /**
-   * Not all done, but no later step rests on it: those are taken, and the error is thrown at the end. Without an error, the
-   * closing says how it ended.
+   * A failure that does not block later steps. They still run, and `error` is thrown at the end. Without an
+   * error, the summary decides the result.
    */
   | { readonly state: 'failed'; readonly detail: string; readonly error?: AppError }
 
 export interface Step {
   readonly title: string
-  /** For the `needs` of others. */
+  /** Referenced by `needs`. */
   readonly id?: string
-  /** Ids of steps that must be done before; steps whose needs are met run side by side. Left out: the step before it. */
+  /** Ids of the steps that must finish first. Default: the previous step. Ready steps run in parallel. */
   readonly needs?: readonly string[]
-  /** Puts back what earlier steps did for the time being: taken even where one failed or the user stopped. */
+  /** Runs even after a failure or a stop. For steps that revert temporary changes. */
   readonly always?: boolean
-  /** Where it throws, no other step begins, and those under way end as after a stop. Left out: only those that need it are left out. */
+  /** If this step throws, stop all other steps. By default, only its dependents are skipped. */
   readonly halts?: boolean
-  /** One clause where it is done already, as after an earlier run; null where there is something to do. */
+  /** Returns a short description if the step is already done, as after an earlier run. Otherwise null. */
   already?(tools: StepTools, signal: AbortSignal): Promise<string | null>
-  /** Ends by itself soon after `signal` aborts. Throws what keeps the steps that need it from being done. */
+  /** Must return soon after `signal` aborts. If it throws, dependent steps are skipped. */
   take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome>
 }
 
 export interface Closing {
-  /** While steps are under way, one clause about all of them. Left out, or null: what changed last says it. */
+  /** One clause about the overall progress. If missing or null, the latest step update is shown. */
   now?(): string | null
-  /** Where every step was taken, one clause; with a state where that is not `converged`. */
+  /** The result after all steps have run. A plain string means `converged`. */
   done(): string | Pick<StepSighting, 'state' | 'detail' | 'exitCode'>
-  /** What is now, where it ended before its end: one sentence without its full stop, read after everything was put back. */
+  /** The state after a failure or stop, as one sentence without a period. Called after the cleanup steps. */
   standing(): string
 }
 
-/** For putting back after a stop; milliseconds. */
+/** How long cleanup steps may continue after a stop. */
 const puttingBackMs = 60_000
-/** So many steps run side by side. */
 const atOnce = 8
 
-/** Yields how it stands after each change; the last one has another state than `running`, or a failed step's error is thrown. */
+/** Yields a status after each change. Ends with a state other than `running`, or throws a failed step's error. */
 export async function* takeSteps(
   steps: readonly Step[],
   closing: Closing,
@@ -105,7 +102,7 @@ export async function* takeSteps(
   yield { ...board.seen(detail, [detail]), state: end.state }
 }
 
-/** Never rejects: how it ended is on the board. */
+/** Never rejects: the outcome is recorded in the tracker. */
 async function takeStep(board: Board, index: number, tools: StepTools): Promise<void> {
   const step = board.step(index)
   board.mark(index, 'running', '')
@@ -119,7 +116,7 @@ async function takeStep(board: Board, index: number, tools: StepTools): Promise<
     const before = (await step.already?.(tools, limit.signal)) ?? null
     const outcome = before === null ? await take(board, index, tools, limit.signal) : done(before)
     if (outcome.state === 'stopped') {
-      board.mark(index, outcome.step?.state ?? 'skipped', outcome.step?.detail ?? 'Stopped in the middle')
+      board.mark(index, outcome.step?.state ?? 'skipped', outcome.step?.detail ?? 'Stopped before completion')
       board.end ??= stoppedByUser
       return
     }
@@ -168,17 +165,17 @@ interface Told {
   readonly taken: () => void
 }
 
-/** How the steps stand. Each change is told before the step that made it goes on. */
+/** Tracks the state of all steps. A step continues only after its update has been consumed. */
 class Board {
   readonly #steps: readonly Step[]
   readonly #closing: Closing
   readonly #halting = new AbortController()
   readonly #list: OperationStep[]
-  /** By index, of each step: those that come before. */
+  /** For each step, the indexes of its dependencies. */
   readonly #needs: ReadonlyArray<readonly number[]>
-  /** Steps that threw, and those that rest on them, which are left out. */
+  /** Steps that threw, and their dependents, which are skipped. */
   readonly #broken = new Set<number>()
-  /** Steps that are only followed by now. */
+  /** Steps that Docker has accepted and that are only being polled. */
   readonly #accepted = new Set<number>()
   readonly #progress = new Map<number, StepSighting['progress']>()
   readonly #told: Told[] = []
@@ -186,7 +183,7 @@ class Board {
   #wake = (): void => {}
   end: End | null = null
   failed: AppError | null = null
-  /** Aborts when the user stops, or a step that halts the others fails. */
+  /** Aborts when the user stops the operation, or when a step with `halts` throws. */
   readonly stop: AbortSignal
 
   constructor(steps: readonly Step[], closing: Closing, signal: AbortSignal) {
@@ -206,7 +203,7 @@ class Board {
     return step
   }
 
-  /** Waiting steps whose needs are met. Once it ends, only those that are always taken. */
+  /** Waiting steps whose dependencies are met. After a stop, only `always` steps. */
   ready(): number[] {
     const isEnding = this.stop.aborted || (this.end !== null && !('error' in this.end))
     return this.#list.flatMap(({ state }, index) => {
@@ -222,14 +219,13 @@ class Board {
     this.#list[index] = { title: this.step(index).title, state, detail }
   }
 
-  /** What needs this step cannot be done. */
   keepBack(index: number): void {
     this.#broken.add(index)
     for (const [each, needs] of this.#needs.entries())
       if (!this.#broken.has(each) && needs.includes(index)) this.keepBack(each)
   }
 
-  /** What needs this step may begin, and one more may run beside it. */
+  /** Lets dependent steps start, and stops counting this step toward the parallel limit. */
   release(index: number): void {
     this.#accepted.add(index)
   }
@@ -238,7 +234,7 @@ class Board {
     this.#halting.abort()
   }
 
-  /** How many are under way and not only followed. */
+  /** The number of running steps that Docker has not accepted yet. */
   get busy(): number {
     return this.#list.filter(({ state }, index) => state === 'running' && !this.#accepted.has(index)).length
   }
@@ -248,7 +244,7 @@ class Board {
     this.#progress.set(index, progress)
   }
 
-  /** Resolves once it was seen. */
+  /** Resolves once the update has been consumed. */
   async tell(glimpse: Glimpse): Promise<void> {
     await new Promise<void>((taken) => {
       this.#told.push({ glimpse, taken })
@@ -256,7 +252,7 @@ class Board {
     })
   }
 
-  /** All that was told since the last time. What several steps say alike, as of a lost link, is logged once. */
+  /** Merges the queued updates. A line that several steps repeat, such as a lost connection, is logged once. */
   next(): { readonly sighting: StepSighting; taken(): void } | null {
     const told = this.#told.splice(0)
     const last = told.at(-1)?.glimpse
@@ -287,7 +283,6 @@ class Board {
     this.#wake()
   }
 
-  /** Whatever still waits is not begun any more. */
   leaveOut(): void {
     for (const [index, { state }] of this.#list.entries()) {
       if (state === 'waiting') this.mark(index, 'skipped', 'Not begun')
@@ -307,7 +302,7 @@ class Board {
     return { state: 'running', progress: this.#sum(), detail, log, steps: [...this.#list] }
   }
 
-  /** Of steps that run side by side, the sum; else the last that was counted. */
+  /** The sum for parallel steps. For sequential steps, the most recent progress. */
   #sum(): StepSighting['progress'] {
     const counts = [...this.#progress.values()].filter((each) => each !== null)
     if (!this.#steps.some(({ needs }) => needs !== undefined))
@@ -323,7 +318,7 @@ class Board {
     return state === 'done' || state === 'skipped' || (state === 'failed' && !this.#broken.has(index))
   }
 
-  /** Whether all before it have ended, or will not begin any more. */
+  /** Whether every dependency has finished or will never start. */
   #isOver(index: number, isEnding: boolean): boolean {
     return (this.#needs[index] ?? []).every((each) => {
       const state = this.#list[each]?.state
@@ -341,7 +336,7 @@ function placeOf(places: ReadonlyMap<string, number>, id: string): number {
   return place
 }
 
-/** The error with how everything stands now, so that the user need not guess what was done. */
+/** Appends the current state to the error, so that the user need not guess what was done. */
 function withStanding(error: unknown, standing: string): AppError {
   if (!(error instanceof AppError))
     return new AppError('internal', `A step failed unexpectedly. ${standing}.`, { cause: error })
@@ -354,7 +349,7 @@ function withStanding(error: unknown, standing: string): AppError {
   })
 }
 
-/** Goes on for a while after `signal` aborts: a stop must not keep what is temporary from being put back. */
+/** Returns a signal that aborts some time after `signal`, so that temporary changes are reverted after a stop. */
 function lingering(signal: AbortSignal): { readonly signal: AbortSignal; end(): void } {
   const late = new AbortController()
   let timer: NodeJS.Timeout | undefined
@@ -374,20 +369,19 @@ function lingering(signal: AbortSignal): { readonly signal: AbortSignal; end(): 
 }
 
 const everyMs = 1000
-/** One request has this long; milliseconds. */
 const requestMs = 30_000
 /**
- * So long an engine may go on answering that it failed; milliseconds. Managers that all lost their power need two to three
- * minutes until they lead again.
+ * How long to retry while Docker returns server errors. After a power loss, managers need two to three
+ * minutes to elect a leader.
  */
 const failingMs = 5 * 60_000
 
 /**
- * Does one thing and does it again once the link or the swarm is back, where that was away. The request under way is not
- * cut off by a stop: whether it was carried out would not be known. An engine that answers, but only that it failed, is
- * given some minutes. Errors: `timeout` if the cluster is unreachable for `timeoutMs`.
- * @param verb must take being called a second time after an attempt whose answer was lost
- * @returns null where the user stopped it before it was done
+ * Sends a request, and retries while the connection or the swarm is down. Server errors are retried for a few
+ * minutes. A stop does not cancel a request in progress, because its result would be unknown.
+ * Errors: `timeout` if the cluster is unreachable for `timeoutMs`.
+ * @param request must be safe to repeat after a lost response
+ * @returns null if the user stopped the operation first
  */
 export async function* insist<T>(
   tools: StepTools,
@@ -413,7 +407,7 @@ export async function* insist<T>(
       if (isFailing) failingSince ??= Date.now()
       else if (!isLate) failingSince = null
       if (isFailing && Date.now() - (failingSince ?? 0) > failingMs) throw stillFailing(error)
-      const because = isLate ? 'it does not answer' : errorMessage(error)
+      const because = isLate ? 'it is not responding' : errorMessage(error)
       if (Date.now() >= deadline) throw unreachableError(timeoutMs, because)
       const detail = `Waiting for the cluster: ${because}`
       yield away ? { detail, isAway: true } : { detail, isAway: true, log: [detail] }
@@ -429,11 +423,11 @@ export async function* insist<T>(
 const stillFailing = (error: AppError): AppError =>
   new AppError(
     error.code,
-    `${error.message} The engine has answered so for ${Math.round(failingMs / 60_000)} minutes.`,
+    `${error.message} Docker has been returning this error for ${Math.round(failingMs / 60_000)} minutes.`,
     { hint: error.hint, cause: error, ...(error.details === undefined ? {} : { details: error.details }) },
   )
 
-/** Follows until it has ended. @returns how it ended; null where the user stopped it */
+/** Polls until the change finishes. @returns the final status, or null if the user stopped the operation */
 export async function* watch(
   tools: StepTools,
   signal: AbortSignal,
@@ -445,7 +439,7 @@ export async function* watch(
   }
   for await (const sighting of followBy(follower, surroundings, signal)) {
     const { state, detail, progress, log, isAway = false } = sighting
-    // How it ended is logged with the step.
+    // The step logs the final result itself.
     const lines = state === 'running' ? log : log.filter((line) => !line.endsWith(detail))
     yield { detail, log: lines, isAway, ...(progress === null ? {} : { progress }) }
     if (state !== 'running') return sighting

@@ -1,4 +1,4 @@
-// Does the same kind of thing in several places, a few at a time, where one that fails keeps no other from being done.
+// Runs a batch of independent items, a few at a time. A failed item does not stop the others.
 import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { StepSighting, StepTools } from './accepted.ts'
@@ -7,21 +7,21 @@ import { takeSteps, type Closing, type Glimpse, type Step } from './steps.ts'
 interface Taken {
   readonly state: 'done' | 'skipped'
   readonly detail: string
-  /** What was done, line by line, where one clause does not hold it. */
+  /** Additional log lines, if `detail` is not enough. */
   readonly log?: readonly string[]
 }
 
 export interface Place {
   readonly title: string
-  /** Throws what keeps it from being done there. @returns what was done, one clause */
+  /** Throws if the item fails. */
   take(signal: AbortSignal, tools: StepTools): Promise<Taken> | AsyncGenerator<Glimpse, Taken>
 }
 
 /**
  * Yields the progress after each change. If some items fail, throws one error with their distinct messages and hints and the
  * count. Items that have not started when `signal` aborts are skipped.
- * @param words what was done in all of them, and in some: `created on 3 nodes`
- * @param inTurn one after the other, and what is seen of it is told
+ * @param summarize describes a full or partial result, as in `created on 3 nodes`
+ * @param sequential runs one item at a time and shows its progress
  */
 export async function* takeEach(
   places: readonly Place[],
@@ -78,7 +78,7 @@ function describeOtherErrors(errors: readonly AppError[]): string[] {
   return [...messages.slice(1), ...(unlisted > 0 ? [`${unlisted} more failed.`] : [])]
 }
 
-/** Passes on what `work` gives; its error says where that was. */
+/** Prefixes an error from `work` with its location, unless the message already names it. */
 export async function naming<T>(where: string, work: Promise<T>): Promise<T> {
   try {
     return await work

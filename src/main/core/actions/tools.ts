@@ -21,9 +21,9 @@ export interface ActionTools {
   picture(signal: AbortSignal): Promise<ClusterState>
   /** A node's engine and shell. The caller must not close it. Errors: `nodeLink.*`, `ssh.*`. */
   nodeHost(nodeId: string, signal: AbortSignal): Promise<Host>
-  /** The machine that the connection points to, even outside a swarm. The caller must not close it. */
+  /** The host that the connection points to, even outside a swarm. The caller must not close it. */
   connectedHost(signal: AbortSignal): Promise<Host>
-  /** The engine's socket path on its machine. Null if the connection uses no socket. */
+  /** The engine's socket path on its host. Null if the connection uses no socket. */
   readonly socket: string | null
 
   /** The latest node metrics. Empty if metrics are not being collected. */
@@ -126,7 +126,7 @@ export interface SeenVolume {
   readonly name: string
   /** The stack that created the volume. */
   readonly stack: string | null
-  /** The driver under `driver`; passwords left out. */
+  /** Includes the driver name under the key `driver`. Passwords are omitted. */
   readonly options: Readonly<Record<string, string>>
   /** Identifies the omitted password, so that options can be compared. */
   readonly passwordMark: string
@@ -142,7 +142,7 @@ export interface NewestImageOptions {
   readonly isPreview?: boolean
 }
 
-/** What the calling rule knows about its earlier runs. */
+/** The calling rule's state from earlier runs. */
 export interface ImageRule {
   /** A one-time rule that has not succeeded yet. */
   readonly isOneTime: boolean

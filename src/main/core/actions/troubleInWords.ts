@@ -1,4 +1,4 @@
-// What keeps a service's tasks from running, in one clause with the engine's own text behind it.
+// Describes why a service's tasks are not running, in one clause followed by Docker's own message.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -14,7 +14,7 @@ export interface Trouble {
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
 }
 
-/** As in `no node meets its constraints (node.role==x): no suitable node (…)`; null where nothing is wrong so far. */
+/** As in `no node meets its constraints (node.role==x): no suitable node (…)`; null if there is no problem. */
 export function troubleOf({ service, tasks, nodes }: Trouble): string | null {
   const stuck = tasks.find((task) => task.phase === 'pending' && task.error !== null)
   if (stuck !== undefined && stuck.error !== null) {
@@ -25,7 +25,7 @@ export function troubleOf({ service, tasks, nodes }: Trouble): string | null {
   return failureOf(failure, service, nodes)
 }
 
-/** Why one task ended, in the same form. */
+/** Why a single task failed, in the same format. */
 export function failureOf(task: Task, service: Trouble['service'], nodes: Trouble['nodes']): string {
   const node = task.nodeId === null ? null : (nodes.get(task.nodeId)?.hostname ?? null)
   return withEngineText(failureInWords(task, { node, ports: service.ports }), task.error ?? '')

@@ -1,14 +1,14 @@
-// Work that says much while it is under way: its lines reach the operation's log a few times a second, in bunches.
+// Sends the output of verbose work to the operation log in batches, a few times per second.
 import type { Glimpse } from './steps.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const everyMs = 250
-/** A bunch longer than the log keeps is of no use. */
+/** The operation log keeps no more lines than this. */
 const mostLines = 200
 
 /**
- * Runs `work`, which says line after line, and tells each bunch; the last line is what it is doing.
- * Returns what it returns, throws what it throws; everything said before is told.
+ * Runs `work` and yields its output in batches, with the last line as the detail.
+ * Flushes the remaining output before it returns the result or rethrows the error.
  */
 export async function* whileSpeaking<T>(
   work: (say: (line: string) => void) => Promise<T>,
@@ -26,7 +26,7 @@ export async function* whileSpeaking<T>(
     waiting = []
     const detail = log.at(-1)
     if (detail === undefined) return null
-    return { detail: detail.slice(0, 200), log: left > 0 ? [`… ${left} lines left out …`, ...log] : log }
+    return { detail: detail.slice(0, 200), log: left > 0 ? [`… ${left} lines omitted …`, ...log] : log }
   }
   while (!ended.signal.aborted) {
     await pause(everyMs, ended.signal)
@@ -36,7 +36,7 @@ export async function* whileSpeaking<T>(
   return await working
 }
 
-/** Text as it comes, cut into its lines; `\r` begins a line anew as on a terminal. */
+/** Splits streamed text into lines. As on a terminal, `\r` also starts a line. */
 export function linesOf(say: (line: string) => void): { write(text: string): void; end(): void } {
   let rest = ''
   return {
@@ -52,7 +52,7 @@ export function linesOf(say: (line: string) => void): { write(text: string): voi
   }
 }
 
-/** Without colours and what else a terminal would do. */
-// oxlint-disable-next-line no-control-regex -- these are what is taken out
+/** Matches ANSI colors and other terminal control sequences. */
+// oxlint-disable-next-line no-control-regex -- the pattern exists to remove them
 const controls = /\u001B\[[0-9;?]*[A-Za-z]|\u001B[()][A-Z0-9]|[\u0000-\u0008\u000B-\u001F\u007F]/g
 const plainLine = (line: string): string => line.replaceAll(controls, '').trimEnd().slice(0, 2000)

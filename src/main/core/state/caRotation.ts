@@ -1,17 +1,16 @@
-// How far the exchange of the swarm's root CA has come: which nodes have a certificate of the new one.
+// Reads the progress of a root CA rotation: which nodes have a certificate from the new CA.
 import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
 import { askJson } from '../docker/ask.ts'
 import { flag, listOf, parseRecord, text, whole } from '../docker/fields.ts'
 
 export interface CaRotation {
-  /** A rotation is under way. */
   readonly rotating: boolean
-  /** How many were asked for in this swarm's life (CAConfig.ForceRotate). */
+  /** The number of rotations ever requested in this swarm (CAConfig.ForceRotate). */
   readonly round: number
-  /** PEM of the root that nodes trust; the new one only when all have a certificate of it. */
+  /** PEM of the trusted root. Switches to the new root only after every node has a new certificate. */
   readonly trustRoot: string
-  /** Public key of what signs now: the new root from the beginning of a rotation. */
+  /** Public key of the current issuer. Switches to the new root when the rotation starts. */
   readonly issuer: string
   readonly nodes: readonly CaNode[]
 }
@@ -60,6 +59,6 @@ export async function readCaRotation(engine: Engine, signal: AbortSignal): Promi
   }
 }
 
-/** Whether the node has a certificate of what signs now, and trusts nothing older. */
+/** Whether the node has a certificate from the current issuer and, after the rotation, trusts only that root. */
 export const isRenewed = (node: CaNode, { rotating, issuer, trustRoot }: CaRotation): boolean =>
   node.issuer === issuer && (rotating || node.trustRoot === trustRoot)

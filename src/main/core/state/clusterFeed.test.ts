@@ -1,4 +1,4 @@
-// The live picture against an engine of its own over a real socket: first reading, events, turns, lost links, problems.
+// Runs the feed against a fake engine over a real socket.
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
 import { ClusterFeed } from './clusterFeed.ts'
@@ -62,8 +62,8 @@ function collect(): ClusterChange[] {
   return changes
 }
 
-describe('the live picture', () => {
-  it('is read whole once the link connects, and told whole to whoever watches', async () => {
+describe('the cluster feed', () => {
+  it('syncs on connect and sends watchers the full state', async () => {
     const changes = collect()
     await eventually(() => expect(changes[0]).toMatchObject({ reset: true, synced: false }))
     link.connect()
@@ -75,7 +75,7 @@ describe('the live picture', () => {
     expect(changes.at(-1)?.health?.overall).toBe('healthy')
   })
 
-  it('asks for the whole task list once and never on a timer', async () => {
+  it('requests the full task list once and never polls it', async () => {
     link.connect()
     await feed.synced(ending.signal)
     await eventually(
@@ -86,7 +86,7 @@ describe('the live picture', () => {
     expect(fake.urls().some((each) => each.startsWith('/tasks?filters={"service":['))).toBe(true)
   })
 
-  it('gives the services of a swarm whose tasks take long before these are read', async () => {
+  it('returns the services early if the tasks are slow to load', async () => {
     const changes = collect()
     const late = Promise.withResolvers<unknown>()
     fake.stub(
@@ -103,7 +103,7 @@ describe('the live picture', () => {
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, synced: true }))
   })
 
-  it('asks a large swarm for its tasks only once its services are given', async () => {
+  it('publishes the services of a large swarm before it requests the tasks', async () => {
     const counts = { RunningTasks: 30_000, DesiredTasks: 30_000 }
     fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, Nodes: 500 } } })
     fake.stub('/services', { body: web.map((each) => ({ ...each, ServiceStatus: counts })) })
@@ -118,7 +118,7 @@ describe('the live picture', () => {
     expect(fake.urls()).toContain('/tasks')
   })
 
-  describe('of a large swarm that nobody asks for', () => {
+  describe('for a large, unwatched swarm', () => {
     const [lost = '', ...others] = nodes.map(({ ID }) => ID)
     const serve = (down: string | null): void => {
       const all = [lost, ...others, 'fourth'].map((ID, at) => {
@@ -140,7 +140,7 @@ describe('the live picture', () => {
       serve(null)
     })
 
-    it('is judged without the tasks of settled services, which are read when somebody asks', async () => {
+    it('evaluates health without the tasks of stable services, and loads them on demand', async () => {
       link.connect()
       const state = await feed.glanced(ending.signal)
       expect(glance('large', state)).toMatchObject({
@@ -156,7 +156,7 @@ describe('the live picture', () => {
     })
 
     it.each(['before', 'after'])(
-      'does not count what ran on a node that was lost %s the first reading',
+      'does not count tasks on a node that went down %s the first sync',
       async (when) => {
         if (when === 'before') serve(lost)
         link.connect()
@@ -169,7 +169,7 @@ describe('the live picture', () => {
     )
   })
 
-  it('shows what an event announces at once, and only that', async () => {
+  it('publishes a change right after its event, without unchanged records', async () => {
     link.connect()
     await feed.synced(ending.signal)
     const changes = collect()
@@ -188,7 +188,7 @@ describe('the live picture', () => {
     expect(changes.at(-1)).not.toHaveProperty('nodes')
   })
 
-  it('notices without any event what the counts tell', async () => {
+  it('detects a change from the task counts, without an event', async () => {
     link.connect()
     await feed.synced(ending.signal)
     const changed = structuredClone(web)
@@ -201,7 +201,7 @@ describe('the live picture', () => {
     await eventually(() => expect(feed.state.services.get(webId)?.health).toBe('degraded'))
   })
 
-  it('keeps what it knows while the link is away, and reads whole again afterwards', async () => {
+  it('keeps the state while disconnected and resyncs afterward', async () => {
     link.connect()
     await feed.synced(ending.signal)
     const changes = collect()
@@ -218,7 +218,7 @@ describe('the live picture', () => {
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, services: [] }))
   })
 
-  it('listens again from the last event on when the engine ends its events, and reads lightly', async () => {
+  it('resumes a closed event stream from the last event, without a full resync', async () => {
     const past = event('update', webId)
     link.connect()
     await feed.synced(ending.signal)
@@ -234,14 +234,14 @@ describe('the live picture', () => {
     expect(feed.state.problem).toBeNull()
   })
 
-  it('opens events that end at once again and again ever more slowly, and goes on reading', async () => {
+  it('backs off if the event stream keeps closing, and continues to poll', async () => {
     link.connect()
     await feed.synced(ending.signal)
     const cutting = setInterval(() => fake.dropStreams(), 10)
     const before = fake.urls().filter((each) => each.startsWith('/services')).length
     await sleep(4000)
     clearInterval(cutting)
-    // 0.3, 0.6, 1.2 and 2.4 s: four waits at most fit in, where a fixed one of 0.3 s fits a dozen times.
+    // With delays of 0.3, 0.6, 1.2 and 2.4 s, at most four retries fit. A fixed 0.3 s would allow a dozen.
     expect(streams().length).toBeGreaterThan(2)
     expect(streams().length).toBeLessThan(7)
     expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)
@@ -249,7 +249,7 @@ describe('the live picture', () => {
     expect(feed.state).toMatchObject({ synced: true, problem: null })
   })
 
-  it('says why there is nothing to show, and recovers by itself', async () => {
+  it('reports why the swarm cannot be read, and recovers automatically', async () => {
     fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'locked' } } })
     link.connect()
     await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.locked' })
@@ -258,10 +258,10 @@ describe('the live picture', () => {
     await eventually(() => expect(feed.state).toMatchObject({ problem: null, synced: true }))
   })
 
-  describe('asked to read again from the beginning', () => {
+  describe('reread', () => {
     const none = { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'inactive', ControlAvailable: false } }
 
-    it('goes from no swarm to the live picture at once, and answers nobody with what was before', async () => {
+    it('detects a new swarm immediately and never returns the old error', async () => {
       fake.stub('/info', { body: none })
       link.connect()
       await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
@@ -272,7 +272,7 @@ describe('the live picture', () => {
       await eventually(() => expect(changes.at(-1)).toMatchObject({ problem: null, synced: true }))
     })
 
-    it('goes from the live picture to no swarm at once', async () => {
+    it('detects immediately that the node has left the swarm', async () => {
       link.connect()
       await feed.synced(ending.signal)
       const changes = collect()
@@ -284,7 +284,7 @@ describe('the live picture', () => {
       await eventually(() => expect(changes.at(-1)?.problem).toMatchObject({ code: 'swarm.none' }))
     })
 
-    it('answers those who wait where the problem stays the same', async () => {
+    it('rejects waiting callers if the problem is unchanged', async () => {
       fake.stub('/info', { body: none })
       link.connect()
       await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
@@ -292,7 +292,7 @@ describe('the live picture', () => {
       await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
     })
 
-    it('says a problem that stays once, not with every look', async () => {
+    it('publishes a persistent problem once, not on every poll', async () => {
       fake.stub('/info', { body: none })
       link.connect()
       await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
@@ -309,14 +309,14 @@ describe('the live picture', () => {
       expect(changes).toHaveLength(1)
     })
 
-    it('does nothing while the link is away: connecting reads whole anyway', async () => {
+    it('does nothing while disconnected, because connecting syncs anyway', async () => {
       feed.reread()
       await sleep(50)
       expect(fake.urls()).toEqual([])
     })
   })
 
-  it('keeps the old picture under a lost quorum and while the engine may only restart; then drops it', async () => {
+  it('keeps the last state during a quorum loss or a possible Docker restart, then drops it', async () => {
     feed.close()
     feed = new ClusterFeed(link, () => {}, { restartMs: 1500 })
     link.connect()
@@ -328,13 +328,13 @@ describe('the live picture', () => {
     expect(feed.state.nodes.size).toBe(3)
     fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, ControlAvailable: false } } })
     feed.refresh()
-    await eventually(() => expect(feed.state.problem?.message).toMatch(/^The engine on .* is restarting/))
+    await eventually(() => expect(feed.state.problem?.message).toMatch(/^Docker on .* is restarting/))
     expect(feed.state.nodes.size).toBe(3)
     await eventually(() => expect(feed.state.problem?.code).toBe('swarm.notManager'))
     expect(feed.state.nodes.size).toBe(0)
   })
 
-  it('gives the tasks of a service on screen, ended ones too, until it is gone', async () => {
+  it('streams the tasks of a watched service, including stopped tasks, until it is removed', async () => {
     link.connect()
     await feed.synced(ending.signal)
     const seen: number[] = []

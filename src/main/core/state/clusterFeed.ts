@@ -1,5 +1,5 @@
-// The live picture of one cluster, shared by all who look at it: read whole when the link connects, kept true by events
-// and short readings, and kept as it was, marked as old, while the link is away.
+// The live state of one cluster, shared by all consumers. It is read in full on connect, then updated from
+// events and polls. While disconnected, the last state is kept and marked as stale.
 import { isDeepStrictEqual } from 'node:util'
 import type { CoalescedSource } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -31,31 +31,30 @@ import type { Strain } from './health/strain.ts'
 import { swarmError } from '../docker/swarmError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** What the feed needs of an EngineConnection. */
+/** The subset of EngineConnection that the feed uses. */
 export interface FeedLink {
   readonly state: LinkState
   onState(listener: (state: LinkState) => void): () => void
   engine(): Engine
-  /** Hears that this engine, which managed the swarm before, does not now. */
+  /** Called when an engine that was a manager reports that it no longer is. */
   doubt?(error: AppError): void
 }
 
-/** How often a cluster that cannot be shown is tried again; milliseconds. */
+/** Retry interval for a cluster that cannot be read. */
 const retryProblem = 5_000
-/** Milliseconds. */
 const retryRestart = 1_000
-/** Whoever has just asked may ask again; milliseconds. */
+/** The cluster counts as watched for this long after a request, because more requests are likely. */
 const interestMs = 30_000
 
 export interface FeedOptions {
-  /** The link led to a swarm in an earlier run of the program. */
+  /** Whether the connection reached a swarm the last time Swarmdeck ran. */
   readonly wasManager?: boolean
-  /** How long an engine may say what passes where it restarts; milliseconds. */
+  /** How long errors that a Docker restart can cause are treated as temporary. */
   readonly restartMs?: number
-  /** What an earlier run of the program knew of a swarm's ended tasks, by service id. */
+  /** Loads the task exits that an earlier Swarmdeck run recorded, by service id. */
   readonly exitsOf?: (swarmId: string) => Picture['exitsOf']
 }
-/** A round that held so long begins again soon; each that did not doubles the wait. Milliseconds. */
+/** A round that lasts this long resets the backoff. Each shorter round doubles it. */
 const steady = 10_000
 const longestPause = 10_000
 
@@ -77,26 +76,26 @@ export class ClusterFeed {
   #backups: ServiceBackups | null = null
   #live: LiveReading | null = null
   #reading: AbortController | null = null
-  /** What is read; the link may lead to another manager from one moment to the next. */
+  /** The engine being read. The connection can fail over to another manager at any time. */
   #engine: Engine | null = null
-  /** Whether this very connection has been read whole; the picture may be of an earlier one. */
+  /** Whether the current connection has synced. If not, the snapshot may be from an earlier connection. */
   #fresh = false
-  /** Somebody waits for the tasks that a partial picture lacks. */
+  /** A caller is waiting for the tasks that a partial snapshot lacks. */
   #needsAll = false
-  /** What is known of this very connection before the tasks of a large swarm are read. */
+  /** Early state from the current connection, while the tasks of a large swarm are still loading. */
   #preview: ClusterState | null = null
-  /** Whether the problem that is shown is of this very connection, not of before the last wish to read again. */
+  /** False if the published problem predates the last reconnect or `reread`. */
   #judged = false
-  /** The engine behind the link has managed a swarm, so what it says now may pass. */
+  /** The engine has been a manager, so a "not a manager" error may only mean a restart. */
   #wasManager: boolean
   readonly #restartMs: number
   readonly #earlierExits: NonNullable<FeedOptions['exitsOf']>
-  /** When the picture was last asked for; milliseconds of `performance.now()`. */
+  /** When the state was last requested. */
   #askedAt = performance.now()
-  /** Since when it has said that it does not; milliseconds. */
+  /** When the engine first reported that it is not a manager, from `performance.now()`. */
   #restartsSince: number | null = null
 
-  /** Starts by itself whenever the link is connected. */
+  /** Starts reading automatically whenever the connection is up. */
   constructor(link: FeedLink, log: Log, options: FeedOptions = {}) {
     this.#wasManager = options.wasManager ?? false
     this.#restartMs = options.restartMs ?? restartMs
@@ -113,47 +112,47 @@ export class ClusterFeed {
     return this.#picture.state
   }
 
-  /** Whether what is shown was read over the present link, not kept from an earlier one. */
+  /** Whether the state was read over the current connection. */
   get fresh(): boolean {
     return this.#fresh
   }
 
-  /** What is remembered of a service's restarts. @param serviceId its whole id */
+  /** The service's restart history. @param serviceId the full id */
   exits(serviceId: string): Exits {
     return this.#picture.exitsOf.get(serviceId) ?? noExits
   }
 
-  /** The same of all services that have any. */
+  /** Restart histories by service id. Services without any are omitted. */
   get exitsOf(): Picture['exitsOf'] {
     return this.#picture.exitsOf
   }
 
-  /** By the manager's clock, which stamps tasks and events; milliseconds. */
+  /** The time on the manager's clock, in milliseconds. Task and event timestamps use this clock. */
   now(): number {
     return clusterTime(this.state.info, Date.now())
   }
 
-  /** Called after each change. Returns the unsubscribe. */
+  /** Returns an unsubscribe function. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
   /**
-   * The picture once this connection has been read whole.
-   * @throws AppError what keeps it from that: the link's error, or why there is no swarm to show
+   * Resolves once the current connection has read the full state.
+   * @throws AppError the connection error, or the reason why the swarm cannot be read
    */
   synced(signal: AbortSignal): Promise<ClusterState> {
     this.#attend()
     return this.#known(signal, () => (this.#isWhole ? this.state : null))
   }
 
-  /** The same, but a partial one will do, and it counts as no interest in the cluster. */
+  /** Like `synced`, but accepts a partial state and does not mark the cluster as watched. */
   glanced(signal: AbortSignal): Promise<ClusterState> {
     return this.#known(signal, () => (this.#fresh ? this.state : null))
   }
 
-  /** Has the tasks read that a partial picture lacks. */
+  /** Requests the tasks that a partial snapshot lacks. */
   complete(): void {
     if (this.#isWhole || this.#needsAll) return
     this.#needsAll = true
@@ -185,8 +184,8 @@ export class ClusterFeed {
   }
 
   /**
-   * The same with the services as they are now: a small swarm is read again for it, a large one may have been read seconds ago.
-   * While a large one is read first, services that run count as the engine counts them.
+   * The state with up-to-date services. A small swarm is polled again; a large one may be a few seconds old.
+   * During the first sync of a large swarm, running services use Docker's task counts.
    */
   async current(signal: AbortSignal): Promise<ClusterState> {
     const asked = performance.now()
@@ -211,7 +210,7 @@ export class ClusterFeed {
     }
   }
 
-  /** The whole picture, then each change, coalesced. Ends only with the signal. */
+  /** Streams the full state, then coalesced changes, until `signal` aborts. */
   watch(signal: AbortSignal): CoalescedSource<ClusterChange> {
     return changeSource(
       () => wholePicture(this.state),
@@ -220,7 +219,7 @@ export class ClusterFeed {
     )
   }
 
-  /** Called with what watchers are told; counts as one who looks. Returns the unsubscribe. */
+  /** Subscribes to changes and marks the cluster as watched. Returns an unsubscribe function. */
   onDifference(listener: (change: ClusterChange) => void): () => void {
     this.#attend()
     this.#watchers.add(listener)
@@ -228,8 +227,9 @@ export class ClusterFeed {
   }
 
   /**
-   * All tasks of a service again with each change, read every second while somebody iterates.
-   * @param serviceId its whole id @throws AppError `engine.notFound` once it is gone
+   * Yields all tasks of a service after each change. Polls every second while the caller iterates.
+   * @param serviceId the full id
+   * @throws AppError `engine.notFound` once the service is removed
    */
   async *watchTasks(serviceId: string, signal: AbortSignal): AsyncGenerator<Task[], void, undefined> {
     const changed = new Pulse()
@@ -241,7 +241,7 @@ export class ClusterFeed {
       while (!signal.aborted) {
         const tasks = this.#picture.tasksOf.get(serviceId)
         if (this.#fresh && !this.state.services.has(serviceId)) {
-          throw new AppError('engine.notFound', `The service ${serviceId} is gone.`)
+          throw new AppError('engine.notFound', `The service ${serviceId} no longer exists.`)
         }
         if (tasks !== undefined && tasks !== shown) {
           shown = tasks
@@ -255,29 +255,27 @@ export class ClusterFeed {
   }
 
   /**
-   * Called with each event of the swarm, and with null when some may have been missed: after each first reading of a connection,
-   * and where the stream of events was cut. Returns the unsubscribe.
+   * Subscribes to swarm events. The listener gets null if events may have been missed: after each initial
+   * sync, and when the event stream was interrupted. Returns an unsubscribe function.
    */
   onEvent(listener: (event: SwarmEvent | null) => void): () => void {
     this.#eventListeners.add(listener)
     return () => this.#eventListeners.delete(listener)
   }
 
-  /** What the machine of the manager in use said of its address; it holds over new readings. */
+  /** This and the following setters add findings from outside the Docker API. They survive a resync. */
   setGoneAddress(gone: GoneAddress | null): void {
     if ((this.state.goneAddress ?? null) === gone) return
     this.#goneAddress = gone
     this.#show({ ...this.#picture, state: { ...this.state, goneAddress: gone } })
   }
 
-  /** What the measured figures say; it holds over new readings. */
   setStrains(strains: readonly Strain[]): void {
     if (isDeepStrictEqual(this.#strains, strains)) return
     this.#strains = strains
     this.#show({ ...this.#picture, state: { ...this.state, strains } })
   }
 
-  /** What the tests of the network between nodes say; it holds over new readings. */
   setBrokenWays(brokenWays: readonly BrokenWay[]): void {
     if (isDeepStrictEqual(this.#brokenWays, brokenWays)) return
     this.#brokenWays = brokenWays
@@ -290,7 +288,6 @@ export class ClusterFeed {
     this.#show({ ...this.#picture, state: { ...this.state, shares } })
   }
 
-  /** Which data has a backup; it holds over new readings. */
   setBackups(backups: ServiceBackups | null): void {
     if (isDeepStrictEqual(this.#backups, backups)) return
     this.#backups = backups
@@ -301,7 +298,7 @@ export class ClusterFeed {
     return this.#watchers.size > 0 || performance.now() - this.#askedAt < interestMs
   }
 
-  /** Somebody looks: what was read at leisure is read again. */
+  /** An unwatched cluster is polled slowly, so refresh it when a consumer appears. */
   #attend(): void {
     const wasWatched = this.#isWatched
     this.#askedAt = performance.now()
@@ -309,7 +306,7 @@ export class ClusterFeed {
     if (!wasWatched) this.refresh()
   }
 
-  /** Reads again now, after an action for instance. @param serviceId whose tasks to follow closely */
+  /** Polls immediately, such as after an action. @param serviceId a service whose tasks to poll more often */
   refresh(serviceId?: string): void {
     if (serviceId !== undefined) this.#agenda.touch(serviceId, Date.now())
     this.#live?.want({ services: true, nodes: true })
@@ -317,8 +314,8 @@ export class ClusterFeed {
   }
 
   /**
-   * Reads whole again, as after a reconnect: the machine made, joined or left a swarm, or what concerns all of it changed.
-   * Until that is done nobody is told the picture, or the problem, of before.
+   * Resyncs as after a reconnect. Call it when the host creates, joins or leaves a swarm, or after a swarm-wide
+   * change. Until the sync finishes, callers wait instead of getting the old state or problem.
    */
   reread(): void {
     if (this.#link.state.state !== 'connected') return
@@ -362,7 +359,7 @@ export class ClusterFeed {
     this.#preview = null
   }
 
-  /** Reads whole, follows, and begins again after every failure until this connection ends. */
+  /** Syncs, follows changes and starts over after every failure, until the connection closes. */
   async #run(signal: AbortSignal): Promise<void> {
     let failures = 0
     let shortRounds = 0
@@ -392,22 +389,22 @@ export class ClusterFeed {
     }
   }
 
-  /** Whether an engine that managed the swarm says something that passes where it is only restarting. */
+  /** Whether the error may only mean that Docker is restarting on a manager. */
   #mayRestart(problem: AppError): boolean {
     if (!this.#wasManager) return false
     if (problem.code === 'swarm.locked') this.#link.doubt?.(problem)
     if (!mayPass(problem)) return false
     this.#link.doubt?.(problem)
     this.#restartsSince ??= performance.now()
-    // Whoever has nothing to look at yet is told sooner: an engine that stops takes no new link.
+    // Report sooner before the first sync: a stopping engine would not have accepted the new connection.
     const patience = this.state.synced ? this.#restartMs : this.#restartMs / 3
     if (performance.now() - this.#restartsSince >= patience) {
       this.#wasManager = false
       return false
     }
-    // Before the first picture there is nothing to mark as old.
+    // Before the first sync, there is nothing to mark as stale.
     if (this.state.synced) this.#showProblem(restarting(this.state.info?.nodeName))
-    // Whoever waits for an answer waits on.
+    // Keep callers waiting instead of rejecting them.
     this.#judged = false
     return true
   }
@@ -424,7 +421,7 @@ export class ClusterFeed {
         this.state.info?.swarmId === swarmId ? this.#picture.exitsOf : this.#earlierExits(swarmId),
       preview: (picture) => {
         this.#preview = { ...picture.state, link: this.#link.state }
-        // What was known before a reconnect is more.
+        // The state from before a reconnect is more complete than the preview.
         if (!this.state.synced) this.#show({ ...picture, state: this.#preview }, true)
         else for (const listener of this.#listeners) listener()
       },
@@ -465,7 +462,7 @@ export class ClusterFeed {
     for (const listener of this.#eventListeners) listener(event)
   }
 
-  /** A swarm that is none, or whose manager this no longer is, leaves nothing to show; else what was known stays. */
+  /** Clears the state if the node has left the swarm or is no longer a manager. Otherwise keeps the last state. */
   #showProblem(problem: AppError): void {
     const gone = problem.code === 'swarm.none' || problem.code === 'swarm.notManager'
     const { state } = this.#picture
@@ -473,7 +470,7 @@ export class ClusterFeed {
     const first = !this.#judged
     this.#judged = true
     if (told) {
-      // Whoever waits for an answer has it now.
+      // Wake the waiting callers, even though the problem is unchanged.
       if (first) for (const listener of this.#listeners) listener()
     } else if (gone) {
       const empty = { ...emptyClusterState(state.link), problem: problem.toData() }

@@ -1,4 +1,4 @@
-// The live picture of one cluster as the app knows it: an immutable snapshot, replaced with each change.
+// The live state of one cluster: an immutable snapshot that is replaced on each change.
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ClusterInfo } from '../../../shared/model/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
@@ -18,35 +18,35 @@ export interface ClusterState {
   readonly info: ClusterInfo | null
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly services: ReadonlyMap<string, Service>
-  /** Tasks that have not ended, and the latest failure of each place where nothing runs, or ended well, since. */
+  /** Active tasks, plus the last failure of each slot in which no task has run or completed since. */
   readonly tasks: ReadonlyMap<string, Task>
   readonly networks: ReadonlyMap<string, Network>
-  /** By service id: how many tasks the engine remembers in each state, ended ones too. */
+  /** Task counts per state, by service id. Includes the stopped tasks in Docker's history. */
   readonly taskStates: ReadonlyMap<string, Readonly<Partial<Record<TaskState, number>>>>
-  /** Whether a full reading was ever completed; what is here may be old all the same: see `link`, `asOf`. */
+  /** Whether a sync has ever completed. The state may still be stale: see `link` and `asOf`. */
   readonly synced: boolean
-  /** A large swarm that nobody has asked for: the tasks of its settled services are not read, and the engine's counts stand for them. */
+  /** Set for a large, unwatched swarm. Stable services use Docker's counts, and their tasks are not loaded. */
   readonly partial?: boolean
-  /** ISO time of the last complete reading. */
+  /** ISO time of the last complete read. */
   readonly asOf: string | null
-  /** The link is up, but there is no swarm to show. */
+  /** Set if the connection is up but the swarm cannot be read. */
   readonly problem: AppErrorData | null
   readonly link: LinkState
   /** The manager in use advertises an address that it no longer has. */
   readonly goneAddress?: GoneAddress | null
-  /** Found in measured figures; none while nobody measures. */
+  /** Resource pressure found in the metrics. Empty or missing if metrics are not being collected. */
   readonly strains?: readonly Strain[]
-  /** Between nodes, where several network tests in a row lost all packets. */
+  /** Routes between nodes that lost all packets in several consecutive network tests. */
   readonly brokenWays?: readonly BrokenWay[]
   /** Empty until the background check has found a mounted share. */
   readonly shares?: readonly MountedShare[]
-  /** None while no service keeps data on a node's own disk. */
+  /** Null or missing if no service stores data on a node's local disk. */
   readonly backups?: ServiceBackups | null
 }
 
 /**
- * By id, of services that keep data on a node's own disk: when the newest backup was made, of what was not backed up for longest; null
- * where some of it has none. Excluded ones are left out.
+ * Last backup time by service id, for services with data on a node's local disk. With several volumes, the
+ * least recently backed-up one counts. Null if some data has no backup. Excluded services are omitted.
  */
 export type ServiceBackups = ReadonlyMap<string, string | null>
 
@@ -66,11 +66,11 @@ export const emptyClusterState = (link: LinkState): ClusterState => ({
 /** Whether all tasks are known. */
 export const isWhole = ({ synced, partial }: ClusterState): boolean => synced && partial !== true
 
-/** What the manager's clock says, by which tasks, services and events are stamped. Milliseconds. */
+/** Converts local time to the manager's clock, which timestamps tasks, services and events. In milliseconds. */
 export const clusterTime = (info: Pick<ClusterInfo, 'clockAhead'> | null, now: number): number =>
   now + (info?.clockAhead ?? 0) * 1000
 
-/** What the live picture keeps of all tasks of one service: bounded, however long its history. */
+/** Selects the tasks of a service to keep in the state. The result is bounded, however long the history is. */
 export function keptTasks(tasks: readonly Task[]): Task[] {
   const kept = tasks.filter((task) => !hasEnded(task.phase))
   const failed = new Map<string, Task>()
@@ -78,7 +78,6 @@ export function keptTasks(tasks: readonly Task[]): Task[] {
   return [...kept, ...failed.values()]
 }
 
-/** How many there are in each engine state. */
 export function countStates(tasks: readonly Task[]): Partial<Record<TaskState, number>> {
   const counts: Partial<Record<TaskState, number>> = {}
   for (const task of tasks) counts[task.state] = (counts[task.state] ?? 0) + 1

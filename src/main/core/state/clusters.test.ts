@@ -1,4 +1,3 @@
-// Saved clusters are open while nobody looks, and only those that the user has not disconnected.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -15,7 +14,7 @@ let program: TestApp
 let silent: Server
 const sockets = new Set<Socket>()
 let openedAt: number[] = []
-/** An engine that accepts every connection and never answers. */
+/** An engine that accepts every connection and never responds. */
 const path = (): string => toSocketPath(join(home, 'silent.sock'), process.platform)
 
 const start = async (): Promise<void> => {
@@ -45,7 +44,7 @@ afterEach(async () => {
   rmSync(home, { recursive: true })
 })
 
-it('connects saved clusters after a start without anybody asking, but for those the user disconnected', async () => {
+it('connects saved clusters at startup, unless the user disconnected them', async () => {
   const { id } = await program.handlers.connections.openDemo({ nodes: 1, services: 1 }, program.context)
   await program.close()
   await start()
@@ -69,18 +68,18 @@ it('connects saved clusters after a start without anybody asking, but for those 
   expect(isConnected()).toBe(true)
 })
 
-it('begins with a few at a time', async () => {
+it('connects only a few clusters at a time', async () => {
   for (let n = 1; n <= 9; n += 1) await addSilent(`cluster ${n}`)
   await program.close()
   openedAt = []
   await start()
-  // The fifth does not wait for ever for the four that never answer.
+  // The fifth must not wait forever for the four that never respond.
   await vi.waitFor(() => expect(openedAt.length).toBeGreaterThan(4), 15_000)
   const [first = 0, , , , fifth = 0] = openedAt
   expect(fifth - first).toBeGreaterThan(2_000)
 })
 
-it('does not offer a refused password again with each use', async () => {
+it('does not retry a rejected password on every use', async () => {
   let offered = 0
   const server = await startSshServer({
     login: (login) => {

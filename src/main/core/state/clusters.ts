@@ -1,4 +1,4 @@
-// Every saved connection with its link and its live picture. Each opens on first use, or a few at a time when all are wanted.
+// Manages all saved connections and their feeds. A connection opens on first use or through `connectAll`.
 import { AppError } from '../../../shared/errors.ts'
 import type {
   Connection,
@@ -28,13 +28,12 @@ import type { ClusterState, ServiceBackups } from './clusterState.ts'
 import type { LiveGlance } from './health/glance.ts'
 import type { Strain } from './health/strain.ts'
 
-/** One connection in use. */
 export interface Cluster {
   readonly connection: Connection
   readonly feed: ClusterFeed
 }
 
-/** How the other managers of a connection's swarm are found; the node links know. */
+/** Finds the other managers of a connection's swarm. Implemented by the node connections. */
 export interface ManagerFinder {
   savedName(connectionId: string): string | null
   couldLead(connectionId: string): boolean
@@ -43,27 +42,27 @@ export interface ManagerFinder {
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
 }
 
-/** A link that failed for good (wrong password, changed key) is tried again by use, but not more often; milliseconds. */
+/** After a permanent failure, such as a changed host key, using the connection retries at most this often. */
 const retryByUseMs = 15_000
-/** The same after a saved password was refused: servers lock accounts after a few of them in a quarter of an hour. */
+/** Longer after a rejected password, because servers lock an account after a few failures in 15 minutes. */
 const retryPasswordMs = 15 * 60_000
-/** For asking a machine for its addresses; milliseconds. */
+/** Timeout for reading a host's addresses. */
 const addressMs = 8_000
-/** So many begin to connect together: a bastion that many share refuses more logins at once (sshd, MaxStartups). */
+/** A shared bastion host rejects too many simultaneous logins (MaxStartups in sshd). */
 const openingTogether = 4
-/** One that takes longer no longer holds up the others; milliseconds. */
+/** After this long, a slow connection frees its slot for the next one. */
 const turnMs = 3_000
 
-/** What others add to the open clusters. */
+/** Hooks that features attach to open clusters. */
 export interface ClusterObservers {
-  /** Writes down what happens in a cluster; null: nobody does. */
+  /** Records the cluster's activity. Null disables recording. */
   recorder(connectionId: string): Recorder | null
-  /** The address that a manager advertises and no longer has; null where it has it. */
+  /** Finds an address that the manager advertises but no longer has, or returns null. */
   goneAddress(engine: Engine, host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<GoneAddress | null>
 }
 const nobody: ClusterObservers = { recorder: () => null, goneAddress: async () => null }
 
-/** Owns the lifetime of every link and feed. Errors of all that take an id: `connection.notFound`. */
+/** Owns every connection and feed. Methods that take an id throw `connection.notFound`. */
 export class Clusters {
   readonly #list: ConnectionList
   readonly #swarms: Store['swarms']
@@ -72,18 +71,16 @@ export class Clusters {
   readonly #observers: ClusterObservers
   readonly #open = new Map<string, OpenCluster>()
   readonly #saved: Store['connections']
-  /** The user disconnected these: they stay so until the user connects them, also after a restart. */
+  /** Connections that the user disconnected. They stay closed until the user connects them, even after a restart. */
   readonly #parked: Set<string>
   readonly #turns = new Slots(openingTogether)
-  /** Those that wait for their turn to connect, since when. */
+  /** When each queued connection started waiting for a slot. */
   readonly #waiting = new Map<string, string>()
   readonly #closed = new AbortController()
   readonly #listeners = new Set<() => void>()
   readonly #closing = new Set<Promise<void>>()
 
-  /**
-   * @param managers without it a connection whose manager does not answer waits for that one
-   */
+  /** @param managers enables failover. Without it, a connection waits for its own manager to respond. */
   constructor(
     store: Pick<Store, 'connections' | 'secrets' | 'swarms'>,
     linkDeps: LinkDeps,
@@ -108,22 +105,22 @@ export class Clusters {
     return this.#describe(this.#list.get(id))
   }
 
-  /** The cluster behind a connection; begins to connect on first use, unless the user disconnected it. */
+  /** Starts connecting on first use, unless the user disconnected the cluster. */
   get(id: string): Cluster {
     const { link, feed } = this.#opened(id)
-    // Only from idle: a link that failed keeps its own pace, or waits for the user.
+    // Connect only from idle. A failed connection has its own retry schedule or needs user input.
     if (!this.#parked.has(id) && link.state.state === 'idle') link.connect()
     return { connection: this.connection(id), feed }
   }
 
-  /** An engine that answers, connecting if needed (at most 10 s). Errors: the link's own, `connection.notConnected`. */
+  /** Connects if needed, waiting up to 10 s. Errors: the connection error, `connection.notConnected`. */
   async engine(id: string, signal: AbortSignal): Promise<Engine> {
     const { link } = this.#opened(id)
     if (this.#parked.has(id)) {
       throw new AppError('connection.notConnected', `${this.#list.get(id).name} is disconnected.`)
     }
     const { state } = link
-    // Each use would log in again.
+    // Without a cooldown, every use would attempt another login.
     if (state.state === 'failed' && state.nextTryAt === null) {
       const isPassword = state.error.code === 'ssh.authFailed' && this.#usesPassword(id)
       const rest = isPassword ? retryPasswordMs : retryByUseMs
@@ -132,7 +129,7 @@ export class Clusters {
     return link.ready(signal)
   }
 
-  /** How a connection reaches its engine, secrets and all; never to leave main. `parked`: the user disconnected it. */
+  /** How a connection reaches its engine. Contains secrets, so it must never leave the main process. */
   way(id: string): PresentWay {
     const saved = this.#list.get(id)
     const open = this.#open.get(id)
@@ -145,12 +142,12 @@ export class Clusters {
     }
   }
 
-  /** The live picture of a connection in use; null where nobody opened it. Opens nothing. */
+  /** Null if the connection has not been opened. Never opens it. */
   picture(id: string): ClusterState | null {
     return this.#open.get(id)?.feed.state ?? null
   }
 
-  /** The same for work that rests on all tasks: null while the picture is partial, and those that it lacks are read. */
+  /** For callers that need all tasks. If the snapshot is partial, starts loading the rest and returns null. */
   completePicture(id: string): ClusterState | null {
     const feed = this.#open.get(id)?.feed
     if (feed?.state.partial !== true) return feed?.state ?? null
@@ -163,12 +160,10 @@ export class Clusters {
     return this.#open.get(id)?.isOffline ?? false
   }
 
-  /** What its measured figures say of its health. */
   setStrains(id: string, strains: readonly Strain[]): void {
     this.#open.get(id)?.feed.setStrains(strains)
   }
 
-  /** The same of its backups. */
   setBackups(id: string, backups: ServiceBackups | null): void {
     this.#open.get(id)?.feed.setBackups(backups)
   }
@@ -177,12 +172,11 @@ export class Clusters {
     this.#open.get(id)?.feed.setShares(shares)
   }
 
-  /** What the tests of its network say of its health. */
   setBrokenWays(id: string, ways: readonly BrokenWay[]): void {
     this.#open.get(id)?.feed.setBrokenWays(ways)
   }
 
-  /** Whether the manager in use advertises an address that it no longer has; null, too, where its machine cannot be asked. */
+  /** Finds an address that the current manager advertises but no longer has. Also null if the check cannot run. */
   async goneAddress(id: string, signal: AbortSignal): Promise<GoneAddress | null> {
     const managers = this.#managers()
     const { endpoint } = this.#list.get(id)
@@ -198,7 +192,7 @@ export class Clusters {
     }
   }
 
-  /** The other connections that led to a swarm last; `engine` is null where one is not connected. Opens nothing. */
+  /** Other connections last seen in this swarm. `engine` is null if disconnected. Opens nothing. */
   elsewhere(id: string, swarmId: string): Array<{ readonly name: string; readonly engine: Engine | null }> {
     const others = this.#list.all().filter((each) => each.id !== id && this.#swarms.of(each.id) === swarmId)
     return others.map((other) => {
@@ -207,20 +201,20 @@ export class Clusters {
     })
   }
 
-  /** Calls `listener` after any change of the list, a link or a live picture; answers how to stop. */
+  /** Fires when the list, a connection or a cluster state changes. Returns an unsubscribe function. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
-  /** Saves a new connection; does not connect. Errors: `input.invalid` where the name is taken, `store.failed`. */
+  /** Saves a new connection; does not connect. Errors: `input.invalid` if the name is taken, `store.failed`. */
   async add(draft: ConnectionDraft): Promise<Connection> {
     const saved = await this.#list.add(draft)
     this.#changed()
     return this.#describe(saved)
   }
 
-  /** Changes what is given. Another endpoint, or another secret in it, opens the link anew if it was open. */
+  /** Reconnects an open connection if its endpoint or secrets changed. */
   async update(id: string, patch: ConnectionPatch): Promise<Connection> {
     const { saved, moved } = await this.#list.change(id, patch)
     if (moved) this.#swarms.forget(id)
@@ -229,7 +223,7 @@ export class Clusters {
     return this.#describe(saved)
   }
 
-  /** Closes it and forgets it with its secrets. */
+  /** Closes the connection and deletes it along with its secrets. */
   async remove(id: string): Promise<void> {
     this.#list.remove(id)
     const open = this.#open.get(id)
@@ -237,7 +231,7 @@ export class Clusters {
     this.#parked.delete(id)
     if (open !== undefined) this.#await(open.close())
     await Promise.all(this.#closing)
-    // Last, so that whoever hears of it finds it in the audit log.
+    // Notify last, so that listeners find the removal in the audit log.
     this.#changed()
   }
 
@@ -255,7 +249,7 @@ export class Clusters {
     this.#changed()
   }
 
-  /** Connects all clusters that the user has not disconnected, a few at a time. Resolves when each had its turn. */
+  /** Connects all clusters that the user has not disconnected, a few at a time. Resolves once all were tried. */
   async connectAll(): Promise<void> {
     const wanted = this.#list.all().filter(({ id }) => {
       const isWanted = !this.#parked.has(id) && this.#opened(id).state.state === 'idle'
@@ -265,7 +259,7 @@ export class Clusters {
     await Promise.all(wanted.map(({ id }) => this.#connectInTurn(id)))
   }
 
-  /** The same with those that the user has disconnected. */
+  /** Like `connectAll`, but also connects the matching clusters that the user disconnected. */
   connectEvery(isMeant: (id: string) => boolean): Promise<void> {
     for (const id of this.#parked) if (isMeant(id)) this.#park(id, false)
     const connecting = this.connectAll()
@@ -273,7 +267,7 @@ export class Clusters {
     return connecting
   }
 
-  /** Keeps a missing password or passphrase (`hop` 0 is the target itself), then connects with it. */
+  /** Saves a missing password or passphrase (`hop` 0 is the target itself), then connects with it. */
   async provideSecret(id: string, secret: string, hop = 0): Promise<void> {
     await this.#list.keepSecret(id, secret, hop)
     this.#park(id, false)
@@ -286,7 +280,7 @@ export class Clusters {
     this.#opened(id).link.answer(askId, answers)
   }
 
-  /** Tries those once more that wait for a host key to be trusted. */
+  /** Retries the connections that are waiting for a host key to be trusted. */
   retryUntrusted(): void {
     for (const [id, { link }] of this.#open) {
       const { state } = link
@@ -295,18 +289,18 @@ export class Clusters {
     }
   }
 
-  /** Tries those once more that wait for a password or passphrase: the keychain has answered. */
+  /** Retries the connections that lack a password or passphrase. Call it once the keychain is available. */
   retrySecretless(): void {
     for (const saved of this.#list.all()) if (this.#waitsForSecret(saved.id)) this.#relink(saved)
     this.#changed()
   }
 
-  /** The id of a saved connection that reaches the same engine the same way; null where none does. */
+  /** The id of a saved connection with the same engine and user, or null. */
   savedAs(endpoint: Endpoint): string | null {
     return this.#list.savedAs(endpoint)
   }
 
-  /** Tries a draft, or a saved connection by id; changes nothing; at most 10 s. */
+  /** Tests a draft or a saved connection without saving anything. Takes at most 10 s. */
   async test(what: { id: string } | ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest> {
     if ('id' in what) {
       const saved = this.#list.get(what.id)
@@ -322,7 +316,7 @@ export class Clusters {
     return same === undefined ? tested : { ...tested, savedAs: same.id }
   }
 
-  /** Adds the demo swarm once and connects it; with another size the same demo starts anew. */
+  /** Adds the demo swarm if needed and connects it. A different size restarts the demo. */
   async openDemo(size: { nodes?: number | undefined; services?: number | undefined }): Promise<Connection> {
     const endpoint = { kind: 'demo', nodes: size.nodes ?? 5, services: size.services ?? 12 } as const
     const existing = this.#list.all().find((saved) => saved.endpoint.kind === 'demo')
@@ -334,7 +328,7 @@ export class Clusters {
     return this.connection(id)
   }
 
-  /** Every connection and its glance, again after each burst of changes. Connects them (see `connectAll`). */
+  /** Yields all connections with their summaries after each burst of changes. Also calls `connectAll`. */
   async *watch(signal: AbortSignal): AsyncGenerator<Array<{ connection: Connection; glance: LiveGlance }>> {
     void this.connectAll()
     for await (const _ of changesOf((listener) => this.onChange(listener), signal, 200)) {
@@ -345,7 +339,6 @@ export class Clusters {
     }
   }
 
-  /** Closes every link. */
   async close(): Promise<void> {
     this.#closed.abort()
     for (const open of this.#open.values()) this.#await(open.close())
@@ -357,10 +350,10 @@ export class Clusters {
     const release = await this.#turns.take(this.#closed.signal).catch(() => null)
     this.#waiting.delete(id)
     const open = this.#open.get(id)
-    // Somebody may have removed, disconnected or opened it since.
+    // The connection may have been removed, disconnected or opened while it was queued.
     if (release !== null && open?.state.state === 'idle' && !this.#parked.has(id)) {
       const turn = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(turnMs)])
-      // What keeps it from connecting is in its state.
+      // Errors are reported through the connection state.
       await open.link
         .ready(turn)
         .then(() => open.feed.glanced(turn))
@@ -413,7 +406,7 @@ export class Clusters {
 
   #remember(id: string, feed: ClusterFeed): void {
     const swarmId = feed.state.info?.swarmId
-    // A picture of an earlier way may be that of another swarm.
+    // State from a previous endpoint may belong to a different swarm.
     if (!feed.fresh || swarmId === undefined) return
     try {
       this.#swarms.see(id, swarmId)
@@ -430,7 +423,7 @@ export class Clusters {
 
   #await(closing: Promise<void>): void {
     const settled = closing.catch((error: unknown) => {
-      this.#linkDeps.log('warn', 'A link did not close cleanly', { error: String(error) })
+      this.#linkDeps.log('warn', 'A connection did not close cleanly', { error: String(error) })
     })
     this.#closing.add(settled)
     void settled.finally(() => this.#closing.delete(settled))

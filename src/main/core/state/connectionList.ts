@@ -1,5 +1,5 @@
-// The saved connections and their secrets, with the rules of the list: names are taken once, and a secret is never
-// offered to another machine or login than the one it was given for.
+// Saved connections and their secrets. Names are unique, and a secret is only ever sent to the host and user
+// that it was entered for.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionDraft, Endpoint, SecretState } from '../../../shared/model/connection.ts'
@@ -16,7 +16,7 @@ export interface ConnectionPatch {
   readonly endpoint?: Endpoint | undefined
 }
 
-/** Errors: `connection.notFound` of all that take an id, `input.invalid` for a taken name, `store.failed`. */
+/** Errors: `connection.notFound` for an unknown id, `input.invalid` for a taken name, `store.failed`. */
 export class ConnectionList {
   readonly #store: Pick<Store, 'connections' | 'secrets'>
   readonly #saved = new Map<string, SavedConnection>()
@@ -53,7 +53,7 @@ export class ConnectionList {
     return saved
   }
 
-  /** `moved` tells that it is reached another way now, or with another secret. */
+  /** `moved` is true if the endpoint or a secret changed. */
   async change(id: string, patch: ConnectionPatch): Promise<{ saved: SavedConnection; moved: boolean }> {
     const before = this.get(id)
     if (patch.name !== undefined) this.#refuseTakenName(patch.name, id)
@@ -73,7 +73,7 @@ export class ConnectionList {
     return { saved, moved: !same || [...split.hops, split.sudo].some((secret) => secret !== null) }
   }
 
-  /** Forgets it with its secrets. */
+  /** Also deletes the connection's secrets. */
   remove(id: string): void {
     this.get(id)
     this.#store.secrets.forgetAll(id)
@@ -83,7 +83,7 @@ export class ConnectionList {
     this.#saved.delete(id)
   }
 
-  /** @param hop 0 is the target itself, 1… the jump hosts; `sudoHop` the password for sudo on the target */
+  /** @param hop 0 for the target, 1 and up for jump hosts, or `sudoHop` for the target's sudo password */
   async keepSecret(id: string, secret: string, hop: number): Promise<void> {
     const { name, endpoint } = this.get(id)
     if (hop >= hopsOf(endpoint).length) {
@@ -100,13 +100,13 @@ export class ConnectionList {
     return this.#store.secrets.state(id, endpoint)
   }
 
-  /** The id of a saved connection that reaches the same engine as the same login; null where none does. */
+  /** The id of a saved connection with the same engine and user, or null. */
   savedAs(endpoint: Endpoint): string | null {
     const wanted = placeOf(endpoint)
     return this.all().find((saved) => placeOf(saved.endpoint) === wanted)?.id ?? null
   }
 
-  /** `wanted`, with a number behind it where that name is taken. */
+  /** Appends a number if the name is taken. */
   freeName(wanted: string): string {
     let name = wanted
     for (let n = 2; this.#nameTaken(name); n += 1) name = `${wanted} ${n}`

@@ -1,9 +1,9 @@
-// What an engine says of its swarm while it stops or starts. It passes, so only what lasts is told.
+// Docker reports temporary swarm errors while it stops or starts. They are shown only if they persist.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 
 /**
- * An engine that stops calls itself out of its swarm for up to 15 s before the link breaks, and one that starts is no manager
- * at first. Milliseconds.
+ * While Docker stops, it reports that it is not in a swarm for up to 15 s before the connection drops.
+ * While it starts, it is briefly not a manager.
  */
 export const restartMs = 16_000
 
@@ -11,6 +11,6 @@ const passing: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['swarm.none', 'swarm
 export const mayPass = ({ code }: { readonly code: ErrorCode }): boolean => passing.has(code)
 
 export const restarting = (name = 'the manager'): AppError =>
-  new AppError('docker.notRunning', `The engine on ${name} is restarting.`, {
-    hint: 'Wait a moment: it is asked again by itself.',
+  new AppError('docker.notRunning', `Docker on ${name} is restarting.`, {
+    hint: 'Wait a moment. Swarmdeck retries automatically.',
   })

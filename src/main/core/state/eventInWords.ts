@@ -1,4 +1,4 @@
-// What a swarm event says, as one clause that follows the actor's name, and how it is toned.
+// Describes a swarm event as a clause that follows the actor's name, and picks its tone.
 import { assertNever } from '../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
@@ -6,7 +6,7 @@ import { withoutDigest } from '../../../shared/text/words.ts'
 type Words = Pick<SwarmEvent, 'text' | 'tone'>
 type Attributes = Readonly<Record<string, string>>
 
-/** @param attributes Actor.Attributes; what changed stands there as `key.old` and `key.new` */
+/** @param attributes Actor.Attributes, which lists changes as `key.old` and `key.new` */
 export function eventInWords(type: SwarmEvent['type'], action: string, attributes: Attributes): Words {
   switch (type) {
     case 'service':
@@ -92,7 +92,7 @@ function nodeWords(action: string, attributes: Attributes): Words {
   else if (role === 'worker') parts.push({ text: 'demoted to worker', tone: 'busy' })
   const reachability = attributes['reachability.new']
   if (reachability === 'reachable') parts.push({ text: 'is reachable as manager', tone: 'ok' })
-  else if (reachability === 'unreachable') parts.push({ text: 'is out of reach as manager', tone: 'bad' })
+  else if (reachability === 'unreachable') parts.push({ text: 'is unreachable as manager', tone: 'bad' })
   const leader = attributes['leader.new']
   if (leader === 'true') parts.push({ text: 'became the leader', tone: 'busy' })
   else if (leader === 'false') parts.push({ text: 'is no longer the leader', tone: 'idle' })
@@ -113,7 +113,7 @@ function plainWords(action: string): Words {
   }
 }
 
-/** Several changes in one event read as one clause, toned by the most serious. */
+/** Joins several changes from one event and uses the most severe tone. */
 function joined(parts: readonly Words[], none: Words): Words {
   if (parts.length === 0) return none
   const order: ReadonlyArray<Words['tone']> = ['bad', 'warn', 'hold', 'busy', 'ok', 'done', 'idle']

@@ -1,11 +1,12 @@
-// A node whose certificate has expired, in its engine's words. A node renews its own while it sees a manager; one that was off
-// for longer than it lasts (90 days by default) cannot any more.
+// Parses Docker's error for an expired node certificate. A node renews its certificate while it can reach a
+// manager. If it is offline for longer than the validity period (90 days by default), it no longer can.
 
 const form = /certificate \(\d+ - \S+\) not valid after (.+?), and it is currently (.+?): /
 
 /**
- * One sentence without its full stop, with the machine's clock: that may be what is wrong.
- * @param error as GET /info has it @returns null where it is about anything else
+ * Returns one sentence without a period, or null for any other error. Includes the node's time, because a
+ * wrong clock may be the real cause.
+ * @param error the swarm error from GET /info
  */
 export function expiredInWords(error: string): string | null {
   const [, until, now] = form.exec(error) ?? []
@@ -13,7 +14,7 @@ export function expiredInWords(error: string): string | null {
   return `Its certificate expired on ${minute(until)}, and its clock says ${minute(now)}`
 }
 
-/** `2026-01-31 10:00 UTC` of `Sat, 31 Jan 2026 10:00:00 UTC`; as it is where it reads otherwise. */
+/** Turns `Sat, 31 Jan 2026 10:00:00 UTC` into `2026-01-31 10:00 UTC`. Returns an unparsable date unchanged. */
 function minute(date: string): string {
   const time = Date.parse(date)
   if (Number.isNaN(time)) return date

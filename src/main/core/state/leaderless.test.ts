@@ -1,4 +1,3 @@
-// Managers without a leader: told from a machine in no swarm and from others that do not answer, and waited for.
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { isLeaderless, patiently } from './leaderless.ts'
@@ -9,7 +8,7 @@ const refused = (words: string): AppError =>
   swarmError(Object.assign(new Error(words), { statusCode: 503, json: { message: words } }), 'the nodes')
 const noAnswer = 'rpc error: code = DeadlineExceeded desc = context deadline exceeded'
 
-it('a manager that is being prepared has no leader yet; a machine in no swarm is told as such', () => {
+it('distinguishes a manager that is still starting from a host outside a swarm', () => {
   const start = 'This node is not a swarm manager.'
   const preparing = refused(`${start} Manager is being prepared or has trouble connecting to the cluster.`)
   expect(isLeaderless(preparing)).toBe(true)
@@ -19,7 +18,7 @@ it('a manager that is being prepared has no leader yet; a machine in no swarm is
   expect(outside.code).toBe('swarm.none')
 })
 
-it('what an engine gives up on is told in words, and may be asked again', () => {
+it('a manager timeout has a readable message and is retryable', () => {
   const failure = refused(noAnswer)
   expect(failure).toMatchObject({ code: 'timeout', retryable: true })
   expect(failure.message).toBe('The engine gave up on the nodes: no answer came in time.')
@@ -30,7 +29,7 @@ it('what an engine gives up on is told in words, and may be asked again', () => 
   expect(isLeaderless(elsewhere)).toBe(false)
 })
 
-it('a question is asked until the managers have a leader, and no longer than was said', async () => {
+it('retries a request until there is a leader or the timeout passes', async () => {
   let asked = 0
   const ask = async (): Promise<string> => {
     asked += 1

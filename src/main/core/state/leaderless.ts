@@ -1,31 +1,29 @@
-// Managers that are choosing a leader answer nobody for a while: how that is told from other trouble, and waited for.
+// Managers do not respond during a leader election. These helpers detect that and wait for it.
 import { AppError } from '../../../shared/errors.ts'
 import { retry } from '../jobs/waitUntil.ts'
 
-/**
- * After a manager has come in, the others may decide nothing for a minute and a half (Engine 20.10 on a busy machine);
- * milliseconds.
- */
+/** After a manager joins, the others can stall for 90 seconds (Engine 20.10 on a busy host). */
 const patienceMs = 120_000
 const lookEveryMs = 500
 
-/** Whether an engine gave up on its managers, after 20 s; what was asked for may have been done all the same. */
+/** Whether Docker timed out waiting for the managers (20 s). The request may still have been applied. */
 export const gaveUp = (error: unknown): boolean =>
   error instanceof Error &&
   (/deadline ?exceeded/i.test(error.message) ||
-    // As `swarmError` words it. Under other codes it is another machine that did not answer.
+    // The form that `swarmError` produces. Other codes mean that a different host did not respond.
     (error instanceof AppError && error.code === 'timeout' && gaveUp(error.cause)))
 
-/** Whether the managers have no leader at the moment: they say so, or give up. */
+/** Whether the managers report that they have no leader, or time out. */
 export const isLeaderless = (error: unknown): boolean =>
   gaveUp(error) || (error instanceof AppError && error.code === 'swarm.noQuorum')
 
-/** How long each of the first questions waits; the last one waits for as long as it takes. Milliseconds. */
+/** One more attempt without a timeout follows these. */
 const attemptsMs = [2_500, 2_500, 3_000, 4_000]
 
 /**
- * Asks anew where no answer comes. A question that a manager passed on to a leader that died is answered after 20 s, though
- * the managers may have another leader after 10 s. @param ask must change nothing, and end with its signal
+ * Repeats a request that gets no response. A request that was forwarded to a dead leader takes 20 s to fail,
+ * although a new leader may be elected after 10 s.
+ * @param request must be read-only and must honor its signal
  */
 export async function askedAnew<T>(
   ask: (signal: AbortSignal) => Promise<T>,
@@ -43,8 +41,9 @@ export async function askedAnew<T>(
 }
 
 /**
- * Asks again while the engine gives up on its managers; at once where it says that too few of them answer.
- * @param ask must change nothing · @param withinMs from then on the engine's answer is the caller's
+ * Retries while Docker times out waiting for the managers. Fails immediately if the quorum is lost.
+ * @param request must be read-only
+ * @param timeoutMs after this long, Docker's error is thrown
  */
 export async function patiently<T>(
   ask: () => Promise<T>,

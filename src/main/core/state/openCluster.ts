@@ -1,5 +1,5 @@
-// One connection in use: the link to its swarm, and the live picture above it, which stays while the link changes, so that
-// whoever watches goes on watching.
+// An open cluster: its connection and its feed. The feed outlives reconnects and failovers, so watchers stay
+// subscribed.
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { isOffline } from '../../../shared/model/connectionStatus.ts'
 import type { GoneAddress } from '../../../shared/model/swarm.ts'
@@ -15,15 +15,14 @@ import { clusterInfo } from './read/info.ts'
 import type { Exits } from './health/restarts.ts'
 import { SwarmLink, type OtherManagers } from './swarmLink.ts'
 
-/** Keeps what happens in a cluster for longer than its engine does. */
+/** Stores a cluster's history for longer than Docker does. */
 export interface Recorder {
-  /** What is known of the ended tasks of a swarm, by service id. */
+  /** The recorded task exits of a swarm, by service id. */
   exitsOf(swarmId: string): ReadonlyMap<string, Exits>
-  /** Returns how to stop. */
+  /** Returns a function that stops recording. */
   follow(feed: ClusterFeed, engine: () => Engine): () => void
 }
 
-/** Owns one link and one feed. */
 export class OpenCluster {
   readonly link: SwarmLink
   readonly feed: ClusterFeed
@@ -33,7 +32,7 @@ export class OpenCluster {
   /** No other node is ready. */
   #alone = false
   #seen: { readonly state: ClusterState; readonly glance: LiveGlance } | null = null
-  /** As glances show it. */
+  /** The connection state for summaries, with retries hidden. */
   #steadyLink: LinkState | null = null
 
   constructor(
@@ -43,7 +42,7 @@ export class OpenCluster {
       goneAddress(signal: AbortSignal): Promise<GoneAddress | null>
     },
     deps: LinkDeps,
-    /** It led to a swarm before this program started. */
+    /** Whether the connection reached a swarm before Swarmdeck started. */
     wasInSwarm: boolean,
     recorder: Recorder | null,
   ) {
@@ -55,7 +54,7 @@ export class OpenCluster {
         const { swarmId } = await clusterInfo(engine, signal)
         const shown = this.feed.state.info?.swarmId
         if (shown !== undefined && shown !== swarmId)
-          throw new AppError('swarm.none', 'This machine is in another swarm now.')
+          throw new AppError('swarm.none', 'This node now belongs to a different swarm.')
       },
     })
     this.link.onState((state) => {
@@ -78,12 +77,12 @@ export class OpenCluster {
     })
   }
 
-  /** The node that the saved address leads to; null where it was not seen yet. */
+  /** The id of the node at the saved address. Null if not known yet. */
   get savedNode(): string | null {
     return this.#savedNode
   }
 
-  /** The link's state, whichever manager it leads to at the moment. */
+  /** The connection state, for whichever manager is currently in use. */
   get state(): LinkState {
     return this.link.state
   }
@@ -93,7 +92,7 @@ export class OpenCluster {
     return isOffline(this.#steadyLink ?? this.link.state)
   }
 
-  /** Takes another way to the saved manager; resolves when the old link is closed. The new one is not connected yet. */
+  /** Switches to a new endpoint without connecting. Resolves when the old connection is closed. */
   relink(endpoint: Endpoint, secrets: EndpointSecrets): Promise<void> {
     this.#savedNode = null
     this.#alone = false
@@ -101,7 +100,7 @@ export class OpenCluster {
     return this.link.relink(endpoint, secrets)
   }
 
-  /** A manager that no other node reaches may have another address than it says. */
+  /** If no other node can reach the manager, its advertised address may be outdated. */
   #lookAtAddress(look: (signal: AbortSignal) => Promise<GoneAddress | null>): void {
     const { nodes, info } = this.feed.state
     const others = [...nodes.values()].filter(({ id }) => id !== info?.nodeId)
@@ -115,7 +114,7 @@ export class OpenCluster {
     )
   }
 
-  /** Computed once for each picture. */
+  /** Computed once per snapshot. */
   glance(connectionId: string): LiveGlance {
     const { state } = this.feed
     if (this.#seen?.state !== state) {

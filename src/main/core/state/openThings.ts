@@ -1,5 +1,5 @@
-// What somebody opens on a cluster and closes again, such as terminals and forwarded ports: listed to whoever watches, closed
-// when its connection goes or becomes read-only, and written to the audit log: who, where and when, never what passed through.
+// Tracks sessions on a cluster, such as terminals and port forwards. A session is closed when its connection
+// is removed or becomes read-only. The audit log records who, where and when, but never the session's data.
 import { AppError } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -29,7 +29,10 @@ export class OpenThings<Thing extends { readonly connectionId: string }> {
   readonly #listeners = new Set<() => void>()
   readonly #stopListening: () => void
 
-  /** @param whyNot why there is none on a read-only connection, as the end of a sentence @param close closes one by its id */
+  /**
+   * @param readOnlyReason the end of the error sentence for a read-only connection
+   * @param close closes a session by id
+   */
   constructor(parts: OpenThingsParts, whyNot: string, close: (id: string) => void) {
     this.#parts = parts
     this.#whyNot = whyNot
@@ -56,7 +59,7 @@ export class OpenThings<Thing extends { readonly connectionId: string }> {
       yield [...this.all].map(([id, thing]) => show(thing, id))
   }
 
-  /** After each change of what is shown. */
+  /** Call after every change that watchers should see. */
   tell(): void {
     for (const listener of this.#listeners) listener()
   }
@@ -67,7 +70,7 @@ export class OpenThings<Thing extends { readonly connectionId: string }> {
     if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only: ${this.#whyNot}.`)
   }
 
-  /** @returns tells how it ended */
+  /** @returns a function that records the outcome */
   note(noted: Noted, caller: Caller): (error: AppError | null) => void {
     return noteBegun(this.#parts, noted, caller, 'closed')
   }
@@ -77,7 +80,7 @@ export class OpenThings<Thing extends { readonly connectionId: string }> {
   }
 }
 
-/** Writes down what begins and takes its time. @param done what is said of a good end @returns tells how it ended */
+/** Adds a `running` audit entry for long-lived work. @returns a function that records the outcome */
 export function noteBegun(
   {
     clusters,

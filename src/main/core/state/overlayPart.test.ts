@@ -1,4 +1,3 @@
-// How an engine is told that manages a swarm, but has no part in its overlay networks.
 import { afterEach, beforeAll, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
@@ -22,12 +21,12 @@ async function engine(answers: Readonly<Record<string, () => unknown>>) {
   return fake.engine
 }
 
-it('is one that is no peer of the ingress network, not even after a while', async () => {
+it('detects a node that never becomes a peer of the ingress network', async () => {
   const on = await engine({ '/networks': () => [mesh], '/networks/mesh': () => ({ ...mesh, Peers: null }) })
   expect(await lacksOverlays(on, signal, 300)).toBe(true)
 })
 
-it('is not one that becomes a peer a moment after its part in the swarm has begun', async () => {
+it('accepts a node that becomes a peer shortly after swarm mode starts', async () => {
   let looks = 0
   const peers = () => ({ ...mesh, Peers: (looks += 1) < 3 ? null : [{ Name: 'node1' }] })
   expect(
@@ -36,7 +35,7 @@ it('is not one that becomes a peer a moment after its part in the swarm has begu
   expect(looks).toBe(3)
 })
 
-it('is told by its ingress network though a manager that comes back lists that later', async () => {
+it('waits for a restarted manager to list the ingress network', async () => {
   let looks = 0
   const on = await engine({
     '/networks': () => ((looks += 1) < 3 ? [] : [mesh]),
@@ -45,11 +44,11 @@ it('is told by its ingress network though a manager that comes back lists that l
   expect(await lacksOverlays(on, signal, 1000)).toBe(true)
 })
 
-it('is none that can be told by a swarm without an ingress network', async () => {
+it('reports nothing if the swarm has no ingress network', async () => {
   expect(await lacksOverlays(await engine({ '/networks': () => [] }), signal, 0)).toBe(false)
 })
 
-it('is named where it refuses a network; any other refusal is told as it is', async () => {
+it('replaces a network creation error only if overlay networking is broken', async () => {
   const refused = new AppError('engine.failed', 'no VNI provided')
   const answers = (peers: unknown, info: unknown = managing) => ({
     '/info': () => info,
@@ -58,7 +57,7 @@ it('is named where it refuses a network; any other refusal is told as it is', as
   })
   expect(await overlayRefusal(await engine(answers(null)), refused, signal)).toMatchObject({
     code: 'engine.failed',
-    message: 'node1 manages the swarm, but its engine makes no overlay networks.',
+    message: 'node1 is a swarm manager, but Docker cannot create overlay networks there.',
     cause: refused,
   })
   await fake?.close()

@@ -1,7 +1,8 @@
-// An engine's part in the swarm's overlay networks. Docker Engine (seen with 20.10, 26.1 and 28.5) may lose it when its part in
-// the swarm begins a second time in one process: after the unlock key, or a cluster begun anew. Its network side then ends after
-// the new beginning instead of before it, and for good: the node is ready, but makes no overlay network and its containers reach
-// no other node. Another swarm does not end that, only another start of the engine.
+// Detects a Docker bug that breaks overlay networking on a node (seen with 20.10, 26.1 and 28.5). It can occur
+// when swarm mode starts a second time in one daemon process: after an unlock or a forced new cluster. The
+// old network agent then shuts down after the new start instead of before it. The node is ready, but cannot
+// create overlay networks, and its containers cannot reach other nodes. Only restarting Docker fixes it;
+// joining another swarm does not.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -11,19 +12,19 @@ import { listNetworks } from './read/networks.ts'
 import { list, parseRecord } from '../docker/fields.ts'
 import { waitUntil } from '../jobs/waitUntil.ts'
 
-/** It has its part a tenth of a second after its unlock key; on a busy machine later. Milliseconds. */
+/** A node normally joins the overlay networks 100 ms after an unlock, but later on a busy host. */
 const usuallyMs = 6000
 const lookEveryMs = 200
 
-/** How often an engine is started again for it: each unlocking may take it away anew, as two in five did. */
+/** Each restart needs another unlock, which can trigger the bug again (observed in two of five unlocks). */
 export const mostStarts = 6
 
 const peersRecord = z.object({ Peers: list(z.unknown()) })
 
 /**
- * Whether an engine in a swarm lacks its part in overlay networks, by the ingress network, where every node is a peer.
- * GET /networks/{id}. False also where the swarm has no ingress network to tell by. Errors: `link.lost`, `docker.*`, `cancelled`.
- * @param withinMs how long it may take to get its part, in milliseconds
+ * Whether overlay networking is broken on a node. Inspects the ingress network, in which every node should be
+ * a peer. False if the swarm has no ingress network. Errors: `link.lost`, `docker.*`, `cancelled`.
+ * @param timeoutMs how long to wait for the node to become a peer
  */
 export async function lacksOverlays(
   engine: Engine,
@@ -40,7 +41,7 @@ export async function lacksOverlays(
   return isPeer === false
 }
 
-/** Null where there is no ingress network, or none yet: a manager that comes back has to be told all that the swarm has. */
+/** Null if there is no ingress network. A restarted manager may not have synced it yet. */
 async function isIngressPeer(engine: Engine, signal: AbortSignal): Promise<boolean | null> {
   const mesh = (await listNetworks(engine, signal)).find(({ ingress }) => ingress)
   if (mesh === undefined) return null
@@ -54,20 +55,19 @@ async function isIngressPeer(engine: Engine, signal: AbortSignal): Promise<boole
   }
 }
 
-/** What to do with an engine that lacks its part. */
 export const overlaysHint =
-  'Docker Engine has this fault after some unlockings and new clusters. Start Docker again there; where it then is locked, unlock it and look again.'
+  'This Docker bug can occur after unlocking a swarm or forcing a new cluster. Restart Docker on the node, unlock it if needed, and check again.'
 
 /**
- * Why POST /networks/create was refused: such an engine gives reasons that are none, as that it is in no swarm (20.10), or `no
- * VNI provided` (28.5). GET /info, and as `lacksOverlays`.
+ * Replaces the error from POST /networks/create if the node has this bug. Docker's own errors are misleading:
+ * that it is not in a swarm (20.10), or `no VNI provided` (28.5).
  */
 export async function overlayRefusal(engine: Engine, error: unknown, signal: AbortSignal): Promise<unknown> {
   if (!(error instanceof AppError)) return error
   try {
     const { name, state, manager } = await readStanding(engine, signal)
     if (state !== 'active' || !manager || !(await lacksOverlays(engine, signal, 0))) return error
-    const message = `${name} manages the swarm, but its engine makes no overlay networks.`
+    const message = `${name} is a swarm manager, but Docker cannot create overlay networks there.`
     return new AppError('engine.failed', message, { hint: overlaysHint, cause: error })
   } catch {
     return error

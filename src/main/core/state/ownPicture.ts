@@ -1,5 +1,5 @@
-// The live picture as a token for some stacks has it: their services and tasks, the networks of these, and all nodes. Health and
-// totals are computed from it as from the whole.
+// The cluster state for a token that is limited to some stacks: their services, tasks and networks, and all
+// nodes. Health and totals are computed from it in the same way as from the full state.
 import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
@@ -12,7 +12,7 @@ import { differences, wholePicture } from './feed/clusterChanges.ts'
 
 type Own = Pick<OwnStacks, 'names'>
 
-/** The very same picture for all other callers. */
+/** Returns the state unchanged for an unrestricted caller. */
 export const pictureFor = ({ access }: Caller, state: ClusterState): ClusterState =>
   access?.stacks ? ownPicture(access.stacks, state) : state
 
@@ -24,7 +24,7 @@ function ownPicture(own: Own, state: ClusterState): ClusterState {
     tasks: ownTasks(services, state.tasks),
     networks: ownNetworks(services, state.networks, own),
     taskStates: only(state.taskStates, (_, id) => services.has(id)),
-    // What fills a node is of all stacks.
+    // A node's resource usage would reveal data about other stacks.
     strains: (state.strains ?? []).filter(
       ({ id, kind }) => services.has(id) || kind === 'lost' || kind === 'noMesh',
     ),
@@ -59,7 +59,7 @@ const ownNetworks = remembered(
   },
 )
 
-/** As `ClusterFeed.watch`. A service that leaves the stacks is told as removed. */
+/** Like `ClusterFeed.watch`. A service that leaves the scope is reported as removed. */
 export function watchOwn(
   own: Own,
   feed: Pick<ClusterFeed, 'state' | 'onDifference'>,

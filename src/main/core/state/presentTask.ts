@@ -1,7 +1,7 @@
-// A task is replaced rather than restarted: who works with one goes on in its successor.
+// Swarm replaces tasks instead of restarting them, so work on a task continues in its replacement.
 import type { Task } from '../../../shared/model/task.ts'
 
-/** The task itself, or the one that runs in its place since. */
+/** The task itself, or its running replacement. */
 export function presentTask(tasks: readonly Task[], id: string, before: Task | null): Task | null {
   const same = tasks.find((task) => task.id === id) ?? null
   if (same?.phase === 'running') return same

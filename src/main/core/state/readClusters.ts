@@ -1,10 +1,10 @@
-// The open clusters, for whoever only reads them.
+// Read-only access to the open clusters.
 import type { Engine } from '../docker/engine.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
 
 export interface ReadClusters {
-  /** Connects if needed; throws what keeps it from that. */
+  /** Connects if needed, and throws if that fails. */
   engine(id: string, signal: AbortSignal): Promise<Engine>
-  /** Begins to connect if nobody did yet. */
+  /** Starts connecting on first use. */
   get(id: string): { readonly feed: ClusterFeed }
 }

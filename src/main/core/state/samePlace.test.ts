@@ -1,4 +1,3 @@
-// Which connections count as the same place.
 import { expect, it } from 'vitest'
 import { endpoint, type EndpointInput } from '../../../shared/model/connection.ts'
 import { placeOf } from './samePlace.ts'
@@ -6,13 +5,13 @@ import { placeOf } from './samePlace.ts'
 const place = (given: EndpointInput): string => placeOf(endpoint.parse(given))
 const manager = { kind: 'ssh', host: '10.0.0.11', user: 'ops' } as const
 
-it('is the same however one logs in there, and another for another login or socket', () => {
+it('ignores the authentication method, but differs by user and socket', () => {
   expect(place({ ...manager, auth: { kind: 'agent' } })).toBe(place(manager))
   expect(place({ ...manager, user: 'root' })).not.toBe(place(manager))
   expect(place({ ...manager, socket: '/run/user/1000/docker.sock' })).not.toBe(place(manager))
 })
 
-it('is another one behind another jump host: private addresses repeat', () => {
+it('differs by jump host, because private addresses are not unique', () => {
   const behind = (host: string) => place({ ...manager, jump: [{ host, user: 'ops' }] })
   expect(behind('bastion.ams')).not.toBe(behind('bastion.fra'))
   expect(behind('bastion.ams')).not.toBe(place(manager))

@@ -1,8 +1,7 @@
-// Tells whether two endpoints are the same place.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 
-/** Equal for two endpoints that reach the same engine as the same login. Behind another jump host is another machine. */
+/** Equal for endpoints with the same engine and user. A different jump host implies a different target host. */
 export function placeOf(endpoint: Endpoint): string {
   switch (endpoint.kind) {
     case 'local':

@@ -3,8 +3,8 @@ import { advertised, fitting, hostOf, portOf, savedAddresses } from './savedAddr
 
 const kept = { listen: '0.0.0.0:2377', advertise: '10.0.0.11:2377', dataPath: '' }
 
-describe('the addresses an engine keeps', () => {
-  it('are told apart from their ports, whatever their kind', () => {
+describe('saved swarm addresses', () => {
+  it('are split into host and port, for IPv4, IPv6 and interface names', () => {
     expect(['10.0.0.11:2377', '10.0.0.11', '[::1]:2377', 'fd00::1', 'eth1:2378'].map(hostOf)).toEqual([
       '10.0.0.11',
       '10.0.0.11',
@@ -20,14 +20,14 @@ describe('the addresses an engine keeps', () => {
     ])
   })
 
-  it('are read from its file', () => {
+  it('are parsed from the state file', () => {
     const text = '{"LocalAddr":"","ListenAddr":"10.0.0.11:2377","DataPathPort":4790}'
     expect(savedAddresses(text)).toEqual({ listen: '10.0.0.11:2377', advertise: '', dataPath: '' })
     expect(savedAddresses('{')).toBeNull()
     expect(savedAddresses('[]')).toBeNull()
   })
 
-  it('listen everywhere on another machine, on the same port', () => {
+  it('fall back to all interfaces and the same port on a different host', () => {
     const own = ['10.0.0.14']
     expect(fitting({ ...kept, listen: '10.0.0.11:2378', dataPath: '10.0.0.11' }, own, '10.0.0.14')).toEqual({
       listen: '0.0.0.0:2378',
@@ -37,7 +37,7 @@ describe('the addresses an engine keeps', () => {
     expect(fitting({ ...kept, listen: '' }, own, '10.0.0.14').listen).toBe('0.0.0.0:2377')
   })
 
-  it('stay as they are on the machine that has them', () => {
+  it('are unchanged on a host that has them', () => {
     const own = ['10.0.0.11', 'fd00::1']
     for (const listen of ['10.0.0.11:2378', '0.0.0.0:2377', '[::]:2377', '[fd00::1]:2377']) {
       expect(fitting({ ...kept, listen }, own, '10.0.0.11').listen).toBe(listen)
@@ -45,7 +45,7 @@ describe('the addresses an engine keeps', () => {
     expect(fitting({ ...kept, dataPath: '10.0.0.11' }, own, 'x').dataPath).toBe('10.0.0.11')
   })
 
-  it('advertise what is asked for, else what the others know, else that of the default route', () => {
+  it('advertise the requested address, then the previous one, then that of the default route', () => {
     expect(advertised('10.9.9.9', '10.0.0.11', ['10.0.0.11'])).toBe('10.9.9.9')
     expect(advertised(undefined, '10.0.0.11', ['192.168.0.2', '10.0.0.11'])).toBe('10.0.0.11')
     expect(advertised(undefined, '10.0.0.11', ['192.168.0.2', '10.0.0.14'])).toBe('192.168.0.2')

@@ -1,4 +1,4 @@
-// Where an engine listens and what it tells the other nodes, as it keeps that in `swarm/docker-state.json`.
+// The listen and advertise addresses that Docker saves in `swarm/docker-state.json`.
 import { z } from 'zod'
 import { jsonOf } from '../platform/jsonOf.ts'
 
@@ -9,14 +9,14 @@ const saved = z.object({
 })
 
 export interface SavedAddresses {
-  /** As in `0.0.0.0:2377`; empty where it is not known. */
+  /** As in `0.0.0.0:2377`; empty if unknown. */
   readonly listen: string
   /** As in `10.0.0.11:2377`. */
   readonly advertise: string
   readonly dataPath: string
 }
 
-/** Null where the text is no such file. */
+/** Null if the text is not a valid state file. */
 export function savedAddresses(text: string): SavedAddresses | null {
   const found = saved.safeParse(jsonOf(text))
   if (!found.success) return null
@@ -24,14 +24,14 @@ export function savedAddresses(text: string): SavedAddresses | null {
   return { listen, advertise, dataPath }
 }
 
-/** `10.0.0.11` of `10.0.0.11:2377`, `::1` of `[::1]:2377`. */
+/** Turns `10.0.0.11:2377` into `10.0.0.11`, and `[::1]:2377` into `::1`. */
 export function hostOf(address: string): string {
   const bracketed = /^\[([^\]]*)\]/.exec(address)?.[1]
   if (bracketed !== undefined) return bracketed
   return address.split(':').length > 2 ? address : address.replace(/:\d*$/, '')
 }
 
-/** `[::1]:2377` of `::1`. */
+/** Puts IPv6 addresses in brackets, as in `[::1]:2377`. */
 export const withHost = (host: string, port: string): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 
@@ -39,14 +39,14 @@ const swarmPort = '2377'
 export const portOf = (address: string): string =>
   /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(address)?.[1] ?? swarmPort
 
-/** The address given, else the one the other nodes know, else that of the default route. Null: there is none. */
+/** Prefers the requested address, then the previous one, then the default route's. Null if the host has none. */
 export const advertised = (
   asked: string | undefined,
   before: string,
   own: readonly string[],
 ): string | null => asked ?? (own.includes(before) ? before : (own[0] ?? null))
 
-/** Listens everywhere where the address is none of this machine, on the same port. */
+/** If this host does not have the saved listen address, listens on all interfaces with the same port. */
 export function fitting(kept: SavedAddresses, own: readonly string[], advertise: string): SavedAddresses {
   const has = (address: string): boolean => own.includes(hostOf(address))
   const isAnywhere = ['', '0.0.0.0', '::'].includes(hostOf(kept.listen))

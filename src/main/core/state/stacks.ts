@@ -1,4 +1,4 @@
-// Stacks: services and networks grouped by the label com.docker.stack.namespace. The engine knows no stacks of its own.
+// Groups services and networks by the label com.docker.stack.namespace. The Docker API has no stack objects.
 import { byName } from '../../../shared/text/byName.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackSummary } from '../../../shared/contract/stacks.ts'
@@ -6,7 +6,7 @@ import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { stackTotals } from '../../../shared/swarm/stackTotals.ts'
 
-/** All stacks by name. */
+/** Sorted by name. */
 export function listStacks(services: readonly Service[], networks: readonly Network[]): StackSummary[] {
   const servicesOf = Map.groupBy(services, ({ stack }) => stack)
   const networksOf = Map.groupBy(networks, ({ stack }) => stack)
@@ -30,14 +30,14 @@ export function getStack(
   }
 }
 
-/** The names that any of these carries, in order. */
+/** Sorted and without duplicates. */
 export function stackNames(services: readonly Service[], networks: readonly Network[]): string[] {
   const names = new Set<string>()
   for (const { stack } of [...services, ...networks]) if (stack !== null) names.add(stack)
   return [...names].sort(byName)
 }
 
-/** One stack's line, out of all services and networks. */
+/** `services` and `networks` may include other stacks. */
 export function summarize(
   name: string,
   services: readonly Service[],

@@ -1,4 +1,3 @@
-// Figures, stacks and the glance, counted from small pictures.
 import { describe, expect, it } from 'vitest'
 import { sampleNetwork } from '../../../testing/shared/samples.ts'
 import { emptyClusterState } from './clusterState.ts'
@@ -41,7 +40,7 @@ const state = sampleState({
   networks: [sampleNetwork({ stack: 'old' }), sampleNetwork({ id: 'n2' })],
 })
 
-describe('the figures of a cluster', () => {
+describe('cluster statistics', () => {
   it('count nodes by role, state and availability', () => {
     expect(clusterStatistics(state).nodes).toEqual({
       total: 4,
@@ -55,13 +54,13 @@ describe('the figures of a cluster', () => {
     })
   })
 
-  it('count replicas of services that last, not those of jobs', () => {
+  it('exclude jobs from the replica counts', () => {
     const { services, replicas } = clusterStatistics(state)
     expect(services).toEqual({ total: 3, replicated: 1, global: 1, jobs: 1 })
     expect(replicas).toEqual({ desired: 7, running: 6 })
   })
 
-  it('count every task the engine remembers by its state, ended ones that the picture does not keep too', () => {
+  it('count all tasks by state, including stopped tasks that the cluster state omits', () => {
     expect(clusterStatistics(state).tasks).toEqual({
       total: 5,
       byState: { running: 2, failed: 2, shutdown: 1 },
@@ -69,7 +68,7 @@ describe('the figures of a cluster', () => {
     expect([...state.tasks.keys()].sort()).toEqual(['a', 'b', 'd'])
   })
 
-  it('count stacks that only a network is left of, and add up the machines', () => {
+  it('count stacks that have only a network left, and sum the node resources', () => {
     expect(clusterStatistics(state)).toMatchObject({
       stacks: 2,
       networks: 2,
@@ -79,8 +78,8 @@ describe('the figures of a cluster', () => {
   })
 })
 
-describe('a cluster at a glance', () => {
-  it('says nothing of a cluster that was never read', () => {
+describe('the cluster summary', () => {
+  it('is empty for a cluster that has never synced', () => {
     expect(glance('c1', emptyClusterState(connected))).toMatchObject({
       connectionId: 'c1',
       overall: null,
@@ -97,13 +96,13 @@ describe('a cluster at a glance', () => {
     })
   })
 
-  it('says so where all is well', () => {
+  it('reports no problems for a healthy cluster', () => {
     expect(glance('c1', sampleState({})).summary).toBe('No problems')
   })
 })
 
 describe('a stack', () => {
-  it('is as its worst service and counts its replicas', () => {
+  it('has the health of its worst service and the sum of its replicas', () => {
     const services = [
       sampleService({ stack: 'shop', running: 3, desired: 3 }),
       sampleService({ name: 'db', stack: 'shop', running: 0, desired: 1, updatedAt: '2026-02-01T00:00:00Z' }),

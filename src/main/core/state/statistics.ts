@@ -1,11 +1,11 @@
-// The cluster in figures, counted from the live picture.
+// Cluster totals, computed from the cluster state.
 import { isJob } from '../../../shared/model/service.ts'
 import type { ClusterStatistics } from '../../../shared/model/cluster.ts'
 import type { ClusterState } from './clusterState.ts'
 import { remembered } from '../../../shared/util/remembered.ts'
 import { stackNames } from './stacks.ts'
 
-/** Replicas are those of services; a job's tasks come and go and count as tasks only. */
+/** Jobs count toward the tasks, but not toward the replicas. */
 export const clusterStatistics = (state: ClusterState): ClusterStatistics => ({
   ...count(state.services, state.nodes, state.networks, state.taskStates),
   asOf: state.asOf ?? new Date(0).toISOString(),

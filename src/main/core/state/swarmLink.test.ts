@@ -1,4 +1,4 @@
-// Which manager the link leads to, and when, while managers come and go. Time is simulated; no machine is reached.
+// Failover and failback, with fake timers and fake connections.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { endpoint, type Endpoint, type LinkState } from '../../../shared/model/connection.ts'
@@ -11,20 +11,20 @@ const noSecrets = { hops: [null] }
 const node2: OtherManager = { nodeId: 'n2', name: 'node2', endpoint: at('10.0.0.12'), secrets: noSecrets }
 const silence = new AppError('link.lost', 'Nothing has been heard from the engine for 5 s.').toData()
 
-/** A link whose state a test sets by hand. */
+/** A connection whose state the test sets. */
 class FakeLink implements ManagerLink {
   readonly host: string
   readonly listeners = new Set<(state: LinkState) => void>()
   readonly own: Engine
   state: LinkState = { state: 'idle' }
   closed = false
-  /** What it becomes when it is asked to connect. */
+  /** Whether `connect` succeeds. */
   answers: boolean
 
   constructor(host: string, answers: boolean) {
     this.host = host
     this.answers = answers
-    // Only told apart here, never asked.
+    // Only compared by identity, never called.
     this.own = Object.create({ engineVersion: host })
   }
   become(state: LinkState): void {
@@ -108,7 +108,7 @@ const shown = (): string | undefined =>
   link.state.state === 'connected' ? (link.state.failover?.to ?? 'saved') : link.state.state
 const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000)
 
-test('a manager that is silent is replaced at once, one that broke off only after some seconds', async () => {
+test('fails over immediately if the manager has already been silent for a few seconds', async () => {
   link.connect()
   expect(shown()).toBe('saved')
   saved().lost(new Date(Date.now() - 5_000).toISOString())
@@ -120,7 +120,7 @@ test('a manager that is silent is replaced at once, one that broke off only afte
   expect(link.engine()).toBe(links[1]?.own)
 })
 
-test('a short cut changes nothing', async () => {
+test('does not fail over after a brief outage', async () => {
   link.connect()
   saved().lost()
   await pass(3)
@@ -130,7 +130,7 @@ test('a short cut changes nothing', async () => {
   expect(shown()).toBe('saved')
 })
 
-test('returns once the saved manager has worked for a while, and later the next time', async () => {
+test('fails back once the saved manager is stable, and waits longer the next time', async () => {
   link.connect()
   saved().lost()
   await pass(5)
@@ -142,10 +142,10 @@ test('returns once the saved manager has worked for a while, and later the next 
   await pass(1)
   saved().up()
   await pass(10)
-  expect(shown(), 'it went away in between').toBe('node2')
+  expect(shown(), 'it disconnected in between').toBe('node2')
   await pass(8)
   expect(shown()).toBe('saved')
-  expect(links[1]?.closed, 'requests under way may end').toBe(false)
+  expect(links[1]?.closed, 'requests in progress can finish').toBe(false)
   await pass(31)
   expect(links[1]?.closed).toBe(true)
 
@@ -153,12 +153,12 @@ test('returns once the saved manager has worked for a while, and later the next 
   await pass(5)
   saved().up()
   await pass(20)
-  expect(shown(), 'it is not trusted as soon as before').toBe('node2')
+  expect(shown(), 'the required stable time has doubled').toBe('node2')
   await pass(15)
   expect(shown()).toBe('saved')
 })
 
-test('a saved manager that answers and is locked is named, and used only where the user asks for it', async () => {
+test('reports a locked saved manager, and uses it only if the user requests it', async () => {
   link.connect()
   saved().lost()
   await pass(5)
@@ -170,7 +170,7 @@ test('a saved manager that answers and is locked is named, and used only where t
   expect(shown()).toBe('saved')
 })
 
-test('where no other manager can be used it says why of each, and goes on looking', async () => {
+test('if no other manager is usable, reports each error and keeps searching', async () => {
   const error = new AppError('ssh.hostKeyUnknown', 'The key of 10.0.0.12 is not known.').toData()
   find = () => Promise.reject(new NoOtherManager([{ nodeId: 'n2', name: 'node2', error }]))
   link.connect()
@@ -182,7 +182,7 @@ test('where no other manager can be used it says why of each, and goes on lookin
   expect(shown()).toBe('node2')
 })
 
-test('begins with another manager where the saved one is away from the start; goes on where that one is lost, too', async () => {
+test('fails over if the saved manager is down from the start, and again if the fallback is lost', async () => {
   saved().answers = false
   link.connect()
   await pass(0)
@@ -194,7 +194,7 @@ test('begins with another manager where the saved one is away from the start; go
   expect(links[1]?.closed).toBe(true)
 })
 
-test('a refused login waits for the user, and a disconnected cluster stays so', async () => {
+test('does not fail over after an authentication failure or a manual disconnect', async () => {
   const error = new AppError('ssh.authFailed', 'Wrong password.').toData()
   saved().become({ state: 'failed', since: now(), lastLiveAt: null, nextTryAt: null, error })
   await pass(60)
@@ -206,14 +206,14 @@ test('a refused login waits for the user, and a disconnected cluster stays so', 
   expect(shown()).toBe('idle')
 })
 
-test('a manager that answers without showing the swarm is left at once; the user may go back to it', async () => {
+test('immediately leaves a manager that cannot read the swarm, but lets the user switch back', async () => {
   const locked = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
   fault = locked
   link.connect()
   couldLead = false
   link.doubt(locked)
   await pass(0)
-  expect(shown(), 'one manager of two leads nothing').toBe('saved')
+  expect(shown(), 'one of two managers is not a quorum').toBe('saved')
   couldLead = true
   link.doubt(locked)
   await pass(0)
@@ -226,7 +226,7 @@ test('a manager that answers without showing the swarm is left at once; the user
   expect(shown()).toBe('saved')
 })
 
-test('where the other manager does not show the swarm either, the saved one says why', async () => {
+test('returns to the saved manager if the fallback cannot read the swarm either', async () => {
   const locked = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
   link.connect()
   saved().lost()
@@ -242,7 +242,7 @@ test('where the other manager does not show the swarm either, the saved one says
   expect(shown()).toBe('saved')
 })
 
-test('an engine that restarts is not said to have left its swarm, unless that lasts', async () => {
+test('reports "not part of a swarm" as a restart, unless the error persists', async () => {
   const left = new AppError('swarm.none', 'node1 is not part of a swarm.')
   fault = left
   link.connect()

@@ -1,4 +1,4 @@
-// The link to a swarm: to its saved manager, and to another one of its managers for as long as the saved one does not answer.
+// The connection to a swarm. It uses the saved manager, and fails over to another while that one is down.
 import { isDeepStrictEqual } from 'node:util'
 import type { AppError, AppErrorData } from '../../../shared/errors.ts'
 import type { Endpoint, LinkState, UnusableManager } from '../../../shared/model/connection.ts'
@@ -12,7 +12,6 @@ import { NoOtherManager, type OtherManager } from '../nodeLinks/nodeLinks.ts'
 import { mayPass, restarting, restartMs } from './engineRestart.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** What is used of an EngineConnection. */
 export type ManagerLink = Pick<
   EngineConnection,
   'state' | 'onState' | 'connect' | 'retryNow' | 'disconnect' | 'engine' | 'answer' | 'close'
@@ -20,40 +19,40 @@ export type ManagerLink = Pick<
 
 /** The other managers of a connection's swarm. */
 export interface OtherManagers {
-  /** Host name of the manager that the saved address leads to; null where it was never seen. */
+  /** The hostname of the manager at the saved address. Null if it was never reached. */
   savedName(): string | null
-  /** Whether the others are a majority without the saved one, so that they may have a leader. */
+  /** Whether the other managers have a quorum without the saved manager. */
   couldLead(): boolean
-  /** One that answers. Null where no other manager is known; throws `NoOtherManager` where none can be used. */
+  /** Finds a responding manager. Null if no other is known. Throws `NoOtherManager` if none is usable. */
   find(signal: AbortSignal): Promise<OtherManager | null>
-  /** Tests the ways to those that were never reached, while there is time. */
+  /** Tests the routes to managers that were never reached, before a failover needs them. */
   prepare(): void
 }
 
 export interface SwarmLinkParts {
-  /** Of the connection. */
+  /** The connection's name. */
   readonly name: string
   readonly open: (endpoint: Endpoint, secrets: EndpointSecrets) => ManagerLink
   readonly others: OtherManagers
-  /** Throws what keeps this engine from managing the swarm that is shown. */
+  /** Throws if the engine is not a working manager of the current swarm. */
   readonly check: (engine: Engine, signal: AbortSignal) => Promise<void>
 }
 
 /** Milliseconds. */
 export const failoverTiming = {
-  /** A manager that answered so lately may only be restarting: no other one is looked for yet. */
+  /** A manager that responded this recently may only be restarting, so failover waits. */
   patience: 4_000,
-  /** Between two searches; doubles up to `longestRest`. */
+  /** The delay between two searches. Doubles up to `maxSearchDelay`. */
   rest: 5_000,
   longestRest: 60_000,
-  /** How often the saved manager is checked once its engine answers again. */
+  /** How often the saved manager is checked once it responds again. */
   check: 2_000,
-  /** It must work for so long before the link returns to it: a restarting manager comes and goes. */
+  /** The saved manager must be stable this long before failback, because a restarting manager can flap. */
   steady: 15_000,
-  /** Each loss within `remembered` of a return doubles that, up to `longestSteady`. */
+  /** Each failure within `flapWindow` after a failback doubles `stablePeriod`, up to this limit. */
   longestSteady: 300_000,
   remembered: 600_000,
-  /** Requests under way over a link that is no longer used have so long to end. */
+  /** After failback, requests on the old connection get this long to finish. */
   drain: 30_000,
 } as const
 
@@ -62,7 +61,7 @@ interface InUse {
   readonly link: ManagerLink
 }
 
-/** Owns the link to the saved manager, and the one that stands in for it. */
+/** Owns the connections to the saved manager and to the fallback manager. */
 export class SwarmLink {
   readonly #parts: SwarmLinkParts
   readonly #listeners = new Set<(state: LinkState) => void>()
@@ -74,14 +73,14 @@ export class SwarmLink {
   #search: AbortController | null = null
   /** Ends the checks of the saved manager while another one is in use. */
   #checks: AbortController | null = null
-  /** Why the saved manager is not used: its link's error, or what is wrong with an engine that answers. */
+  /** Why the saved manager is not in use: a connection error or a swarm error. */
   #fault: AppErrorData | null = null
-  /** Since when the saved manager says what may pass (see `mayPass`); null where it says nothing of the kind. */
+  /** When the saved manager began reporting an error that a restart can cause (see `mayIndicateRestart`). */
   #passingSince: number | null = null
   #tried: readonly UnusableManager[] = []
-  /** The saved manager's link was down when it was last heard of. */
+  /** Whether the saved manager's connection was down at its last state change. */
   #wasAway = false
-  /** The user asked for the saved manager, however it stands. */
+  /** The user chose the saved manager, regardless of its state. */
   #insists = false
   #steady: number = failoverTiming.steady
   #returnedAt = -Infinity
@@ -94,12 +93,12 @@ export class SwarmLink {
     this.#listen()
   }
 
-  /** The link in use at this moment; a new object with each change. */
+  /** The state of the connection in use. A new object after each change. */
   get state(): LinkState {
     return this.#state
   }
 
-  /** The other manager that is in use; null while the link leads to the saved one. */
+  /** The fallback manager, or null while the saved manager is in use. */
   get other(): OtherManager | null {
     return this.#other?.manager ?? null
   }
@@ -109,12 +108,12 @@ export class SwarmLink {
     return () => void this.#listeners.delete(listener)
   }
 
-  /** The engine of a link that stands. @throws AppError as EngineConnection.engine */
+  /** @throws AppError if not connected, like `EngineConnection.engine` */
   engine(): Engine {
     return (this.#other?.link ?? this.#saved).engine()
   }
 
-  /** As EngineConnection.ready. */
+  /** See `EngineConnection.ready`. */
   ready(signal: AbortSignal): Promise<Engine> {
     return waitUntilReady(this, signal)
   }
@@ -123,7 +122,7 @@ export class SwarmLink {
     this.#saved.connect()
   }
 
-  /** Tries the saved manager now, and returns to it at once where its engine answers. */
+  /** Retries the saved manager, or fails back immediately if it is already connected. */
   retryNow(): void {
     if (this.#other !== null && this.#saved.state.state === 'connected') {
       this.#insists = true
@@ -131,7 +130,7 @@ export class SwarmLink {
     } else this.#saved.retryNow()
   }
 
-  /** The saved manager answers and does not show the swarm: it restarts, or is locked. Another one is looked for at once. */
+  /** Starts a failover because the saved manager responds but is restarting or locked. */
   doubt(error: AppError): void {
     if (this.#insists || this.#other !== null || this.#search !== null) return
     if (this.#saved.state.state !== 'connected' || !this.#parts.others.couldLead()) return
@@ -148,7 +147,7 @@ export class SwarmLink {
     this.#saved.answer(askId, answers)
   }
 
-  /** Saves another way to the manager; resolves when the old link is closed. The new one is not connected yet. */
+  /** Switches to a new endpoint without connecting. Resolves when the old connection is closed. */
   async relink(endpoint: Endpoint, secrets: EndpointSecrets): Promise<void> {
     const old = this.#saved
     this.#stopListening()
@@ -178,7 +177,7 @@ export class SwarmLink {
   #onSaved(state: LinkState): void {
     switch (state.state) {
       case 'connected':
-        // It tells its latency, too: a search that began in doubt goes on.
+        // Latency updates also arrive as `connected`, and must not cancel a search that `doubt` started.
         if (this.#wasAway) this.#endSearch()
         this.#wasAway = false
         if (this.#other !== null && this.#checks === null) void this.#checkSaved()
@@ -187,7 +186,7 @@ export class SwarmLink {
         this.#lost(Date.parse(state.lastLiveAt), state.error)
         break
       case 'failed':
-        // Without a next try it waits for the user (a key, a password): that is to be seen, not gone around.
+        // Without a scheduled retry, the connection needs a key or password. A failover would hide that.
         if (state.nextTryAt !== null)
           this.#lost(state.lastLiveAt === null ? null : Date.parse(state.lastLiveAt), state.error)
         else this.#endSearch()
@@ -196,13 +195,13 @@ export class SwarmLink {
       case 'asking':
         this.#endSearch()
         break
-      case 'connecting': // again, while the search goes on
+      case 'connecting': // A retry; the search continues.
         break
     }
     this.#publish()
   }
 
-  /** @param lastLiveAt when the saved manager answered last, milliseconds since 1970; null where it never did */
+  /** @param lastLiveAt Unix time in milliseconds of the saved manager's last response, or null if there was none */
   #lost(lastLiveAt: number | null, error: AppErrorData): void {
     this.#checks?.abort()
     this.#checks = null
@@ -214,7 +213,7 @@ export class SwarmLink {
     this.#begin(Math.max(0, wait))
   }
 
-  /** Begins to look for another manager. @param wait milliseconds in which the saved one may come back */
+  /** @param waitMs how long to wait first, in case the saved manager comes back */
   #begin(wait: number): void {
     if (performance.now() - this.#returnedAt < failoverTiming.remembered)
       this.#steady = Math.min(this.#steady * 2, failoverTiming.longestSteady)
@@ -241,12 +240,12 @@ export class SwarmLink {
     }
   }
 
-  /** Connects to another manager, and uses it where the saved one is still away by then. */
+  /** Connects to another manager and switches to it, unless the saved manager has recovered by then. */
   async #use(manager: OtherManager, signal: AbortSignal): Promise<boolean> {
     const link = this.#parts.open(manager.endpoint, manager.secrets)
     try {
       const engine = await waitUntilReady(link, signal)
-      // Beside one that answers, only a manager that shows the swarm helps
+      // If the saved manager is connected, switching helps only if the other can read the swarm.
       if (this.#saved.state.state === 'connected') await this.#parts.check(engine, signal)
     } catch (thrown) {
       await link.close()
@@ -269,7 +268,7 @@ export class SwarmLink {
   #onOther(link: ManagerLink, state: LinkState): void {
     if (this.#other?.link !== link) return
     if (state.state === 'connected') return this.#publish()
-    // This one is lost, too: back to the saved one, or on to the next.
+    // The fallback is lost too. Return to the saved manager or search for another.
     this.#dropOther()
       ?.close()
       .catch(() => {})
@@ -277,7 +276,7 @@ export class SwarmLink {
     else this.#onSaved(this.#saved.state)
   }
 
-  /** Returns to the saved manager once it has worked for a while without a break. */
+  /** Fails back once the saved manager has been stable for long enough. */
   async #checkSaved(): Promise<void> {
     const checks = new AbortController()
     this.#checks = checks
@@ -286,7 +285,7 @@ export class SwarmLink {
     while (!signal.aborted) {
       const error = await this.#faultOf(this.#saved, signal)
       const other = this.#other
-      // Where neither shows the swarm, the saved one says why: the user may unlock it, say
+      // If neither can read the swarm, show the saved manager's error, so that the user can fix it (by unlocking).
       const isNoBetter =
         error !== null && other !== null && (await this.#faultOf(other.link, signal)) !== null
       if (signal.aborted) return
@@ -304,7 +303,7 @@ export class SwarmLink {
       await this.#parts.check(link.engine(), signal)
       return null
     } catch (error) {
-      return toAppError(error, 'Asking a manager').toData()
+      return toAppError(error, 'Checking a manager').toData()
     }
   }
 
@@ -320,7 +319,7 @@ export class SwarmLink {
     this.#draining.set(link, setTimeout(end, failoverTiming.drain))
   }
 
-  /** Ends all that another manager is needed for; its link is the caller's to close. */
+  /** Stops the failover. The caller must close the returned connection. */
   #dropOther(): ManagerLink | null {
     const link = this.#other?.link ?? null
     this.#other = null

@@ -1,7 +1,7 @@
-// The order of a service's tasks, and which of them speaks for its slot.
+// Sorts a service's tasks and identifies their slots.
 import type { Task } from '../../../shared/model/task.ts'
 
-/** What a task fills: a slot of a replicated service, a node of a global one. */
+/** Identifies the task's slot. In a global service, the node acts as the slot. */
 export const placeOf = (task: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>): string =>
   `${task.serviceId}/${task.slot ?? task.nodeId ?? ''}`
 

@@ -1,4 +1,3 @@
-// A task is drawn by its state seen against what is wanted of it.
 import { describe, expect, it } from 'vitest'
 import { taskPhaseOf } from './taskPhase.ts'
 
@@ -21,7 +20,7 @@ describe('the phase of a task', () => {
     ['rejected', 'ready', 'failed'],
     ['shutdown', 'shutdown', 'ended'],
     ['orphaned', 'shutdown', 'ended'],
-  ] as const)('%s, wanted %s, is %s', (state, desired, phase) =>
+  ] as const)('%s with desired state %s is %s', (state, desired, phase) =>
     expect(taskPhaseOf(state, desired)).toBe(phase),
   )
 })

@@ -1,13 +1,13 @@
-// How a task is drawn: its present state seen against the state that is wanted of it.
+// Derives a task's display phase from its current and desired state.
 import { assertNever } from '../../../shared/errors.ts'
 import type { TaskPhase, TaskState } from '../../../shared/model/task.ts'
 
-/** Once any of these is wanted, the task is on its way out. */
+/** Desired states that mean the task is being shut down. */
 const wantedGone: ReadonlySet<TaskState> = new Set<TaskState>(['shutdown', 'remove', 'orphaned'])
 
 /**
  * @param state Status.State @param desired DesiredState
- * @param isLost whether its node is down: the engine goes on telling the last state that it heard of, for a day
+ * @param isNodeDown Docker keeps reporting the last known state of tasks on a down node for a day
  */
 export function taskPhaseOf(state: TaskState, desired: TaskState, isLost = false): TaskPhase {
   const phase = phaseThere(state, desired)
@@ -43,6 +43,6 @@ function phaseThere(state: TaskState, desired: TaskState): TaskPhase {
   }
 }
 
-/** Whether nothing more comes of it: its output is complete and it holds no resources. */
+/** A finished task produces no more output and holds no resources. */
 export const hasEnded = (phase: TaskPhase): boolean =>
   phase === 'failed' || phase === 'complete' || phase === 'ended'

@@ -1,4 +1,4 @@
-// The read verbs against an engine of its own over a real socket: what they ask, and what they make of refusals.
+// Tests the requests and error handling of the read functions, against a fake engine over a real socket.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { pastEvents } from './read/events.ts'
 import {
@@ -38,12 +38,12 @@ beforeEach(async () => {
 })
 afterEach(() => fake.close())
 
-describe('asking for one thing', () => {
+describe('reading one object', () => {
   it('finds a service by name', async () => {
     expect(await getService(fake.engine, 'read_web', signal)).toMatchObject({ id: web?.ID, desired: 3 })
   })
 
-  it('names what there is not', async () => {
+  it('names the object that does not exist', async () => {
     await expect(getService(fake.engine, 'nope', signal)).rejects.toMatchObject({
       code: 'engine.notFound',
       message: 'There is no service nope.',
@@ -57,7 +57,7 @@ describe('asking for one thing', () => {
     })
   })
 
-  it('does not take the first letters of an id for a name, as the engine does', async () => {
+  it('does not accept a very short id prefix, although Docker does', async () => {
     fake.stub(`/nodes/${firstNode?.ID.slice(0, 2)}`, { body: firstNode })
     await expect(getNode(fake.engine, firstNode?.ID.slice(0, 2) ?? '', signal)).rejects.toMatchObject({
       code: 'engine.notFound',
@@ -68,7 +68,7 @@ describe('asking for one thing', () => {
     })
   })
 
-  it('says so where a name is ambiguous', async () => {
+  it('rejects an ambiguous name', async () => {
     fake.stub('/nodes/twin', errorResponse(400, 'node twin is ambiguous (2 matches found)'))
     await expect(getNode(fake.engine, 'twin', signal)).rejects.toMatchObject({
       code: 'input.invalid',
@@ -76,7 +76,7 @@ describe('asking for one thing', () => {
     })
   })
 
-  it('escapes what does not belong in an address', async () => {
+  it('escapes the name in the URL', async () => {
     await expect(getService(fake.engine, 'a/../b c', signal)).rejects.toMatchObject({
       code: 'engine.notFound',
     })
@@ -84,7 +84,7 @@ describe('asking for one thing', () => {
   })
 })
 
-describe('an engine that refuses', () => {
+describe('Docker errors', () => {
   it.each([
     [
       503,
@@ -108,26 +108,26 @@ describe('an engine that refuses', () => {
     await expect(listNodes(fake.engine, signal)).rejects.toMatchObject({ code })
   })
 
-  it('or answers nonsense is said to be not understood', async () => {
+  it('an invalid response is engine.failed', async () => {
     fake.stub('/nodes', { body: [{ nonsense: true }] })
     await expect(listNodes(fake.engine, signal)).rejects.toMatchObject({ code: 'engine.failed' })
   })
 
-  it('that is gone is a lost link or an engine that does not run', async () => {
+  it('a missing socket is docker.notRunning', async () => {
     await fake.close()
     await expect(listNodes(fake.engine, signal)).rejects.toMatchObject({ code: 'docker.notRunning' })
     fake = await fakeEngine()
   })
 })
 
-describe('a request that is no longer wanted', () => {
-  it('is given up', async () => {
+describe('an aborted request', () => {
+  it('is canceled', async () => {
     await expect(listNodes(fake.engine, AbortSignal.abort())).rejects.toMatchObject({ code: 'cancelled' })
   })
 })
 
 describe('tasks of several services', () => {
-  it('are read although one of them is gone, which makes the engine refuse the whole filter', async () => {
+  it('are read even if a removed service makes Docker reject the filter', async () => {
     fake.stub('/tasks', errorResponse(404, 'service x not found'))
     const asked = services.map(normalizeService)
     expect((await listTasksOf(fake.engine, asked, new Map(), signal)).size).toBe(services.length)
@@ -136,11 +136,11 @@ describe('tasks of several services', () => {
 })
 
 describe('past events', () => {
-  it('of the swarm come oldest first, with the time since when none is missing', async () => {
+  it('are sorted oldest first, with the time from which the list is complete', async () => {
     const { events, since } = await pastEvents(fake.engine, signal)
     expect(events.map((each) => each.at)).toEqual(events.map((each) => each.at).sort())
     expect(since).toBe(events[0]?.at)
-    // Up to now by the clock of the manager, not by this machine's.
+    // `until` uses the manager's clock, not the local clock.
     expect(fake.urls()).toContain('/events?since=1&until=1769853600.500')
   })
 })

@@ -1,4 +1,4 @@
-// The secrets or configs of a cluster each time one of them, or a service that may use them, changes.
+// Streams a cluster's secrets or configs whenever one of them or a service changes.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
@@ -11,12 +11,12 @@ interface Feed {
   onEvent(listener: (event: SwarmEvent | null) => void): () => void
 }
 
-/** Events come in bursts, as when a stack is deployed; milliseconds. */
+/** Events arrive in bursts, such as during a stack deploy. */
 const settleMs = 150
-/** An engine that cannot be asked is asked again so often; milliseconds. */
+/** Also polls without an event, which retries a failed read. */
 const againMs = 30_000
 
-/** @param engine waits for the link. Errors: the first reading's; later ones are tried again with the next event */
+/** Throws only if the first read fails. Later reads are retried. @param engine waits for the connection */
 export async function* watchObjects(
   feed: Feed,
   engine: (signal: AbortSignal) => Promise<Engine>,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { withoutSharePasswords } from './withoutSharePasswords.ts'
 
-it('a service is shown as it is, but for the password of a share that it mounts', () => {
+it('masks the share password of a service and changes nothing else', () => {
   const mounting = (o: string) => ({
     Spec: {
       Name: 'web',

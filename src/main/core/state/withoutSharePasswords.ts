@@ -1,10 +1,10 @@
-// An object of the engine for reading: what mounts a CIFS share holds its password, which no page is to show.
+// Raw Docker objects contain the passwords of CIFS mounts, which must never be displayed.
 import { z } from 'zod'
 import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
 
 const driver = z.looseObject({ Options: z.record(z.string(), z.string()).nullish() })
 
-/** The same but for the options of volume drivers, wherever they stand in it. */
+/** Returns a copy with the volume driver options masked, at any depth. */
 export function withoutSharePasswords(raw: unknown): unknown {
   if (Array.isArray(raw)) return raw.map(withoutSharePasswords)
   if (typeof raw !== 'object' || raw === null) return raw

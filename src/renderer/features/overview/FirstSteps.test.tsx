@@ -1,4 +1,3 @@
-// What comes first in a new cluster, until there is something that somebody means to keep.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -11,7 +10,7 @@ import { FirstSteps } from './FirstSteps.tsx'
 
 const Shown = () => <FirstSteps picture={useCluster()} />
 
-it('a small service is one of them, and the link to its page then stands there', async () => {
+it('creates the sample service and then links to its page', async () => {
   const page = drawCluster(<Shown />, {
     answers: {
       'actions.preview': () => ({

@@ -1,4 +1,4 @@
-// What comes first in a new cluster: a stack, an app, or a small service to see that it works. The link to its page then stands here.
+// Getting started in a new cluster: deploy a stack, an app or a small sample service.
 import { Button } from '@mantine/core'
 import { IconExternalLink } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
@@ -15,7 +15,7 @@ import { StatusWord } from '../../ui/StatusWord.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from './Overview.module.css'
 
-/** Small, and shows a page. */
+/** nginx is small and serves a page without any configuration. */
 const trial: ActionInput = {
   kind: 'service.create',
   draft: {
@@ -28,7 +28,7 @@ const trial: ActionInput = {
 
 const isTrial = ({ name, image }: Service): boolean => name === 'hello' && /^nginx:[\d.]+-alpine/.test(image)
 
-/** Until there is a service that somebody means to keep. */
+/** Shown until the cluster has a service other than the sample. */
 export function FirstSteps({ picture }: { readonly picture: ClusterPicture }) {
   const { connection, services, synced } = picture
   const [first] = services
@@ -36,7 +36,9 @@ export function FirstSteps({ picture }: { readonly picture: ClusterPicture }) {
   if (!synced || services.length > 1 || (first !== undefined && !isTrial(first))) return null
   return (
     <Panel
-      title={first === undefined ? 'The swarm is ready. What runs on it?' : 'What runs on it next?'}
+      title={
+        first === undefined ? 'The swarm is ready. What do you want to run?' : 'What do you want to run next?'
+      }
       flush
     >
       <ul className={classes.firstSteps}>

@@ -1,4 +1,3 @@
-// The sentence and the list below it.
 import { act, screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
@@ -23,7 +22,7 @@ const gaps = ['web', 'api', 'db', 'cache'].map((name) =>
   reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
 )
 
-it('lists every reason below, five at first', async () => {
+it('lists five reasons and expands to show the rest', async () => {
   const reasons = ['web', 'api', 'db', 'cache', 'mail', 'cron', 'proxy'].map((name) =>
     reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
   )
@@ -33,13 +32,13 @@ it('lists every reason below, five at first', async () => {
   expect(screen.getAllByRole('listitem')).toHaveLength(7)
 })
 
-it('says of old news from when it is', () => {
+it('shows the timestamp of stale data', () => {
   const asOf = '2026-01-31T10:00:00.000Z'
   renderPage(<HealthHeading picture={picture({ live: false, asOf, health: health({ reasons: [] }) })} />)
   expect(screen.getByRole('heading').textContent).toMatch(/^As of /)
 })
 
-it('says at once what got worse, and holds that for five seconds while it passes', () => {
+it('shows worse health immediately and holds it for five seconds', () => {
   vi.useFakeTimers()
   try {
     const heading = (part: Parameters<typeof health>[0]) => (

@@ -1,4 +1,4 @@
-// The sentence at the top of the overview, on one line.
+// The one-line health summary at the top of the overview.
 import { Link } from 'react-router'
 import type { ClusterPicture } from '../../api/cluster.ts'
 import { formatExact } from '../../ui/format.ts'
@@ -15,7 +15,7 @@ export function HealthHeading({ picture }: { readonly picture: ClusterPicture })
   const parts = healthSentence(health, services, connection.stacks === undefined ? '' : ' of your stacks')
   return (
     <h1 className={classes.sentence} title={parts.map(({ text }) => text).join('')}>
-      {/* Old news is not told as if it were now. */}
+      {/* Mark stale data, so that it is not mistaken for the current state. */}
       {!live && asOf !== null && <span className={typography.faint}>As of {formatExact(asOf)}: </span>}
       {parts.map((part, index) => (
         <Part key={index} part={part} connectionId={connection.id} />

@@ -1,4 +1,3 @@
-// The newest events of the cluster.
 import { useMemo } from 'react'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -24,9 +23,9 @@ export function LatestEvents({ connectionId, happened: { events: all, error } }:
   return (
     <Panel title="Latest events" action={<Link to={address.activity(connectionId)}>Activity</Link>} flush>
       {error !== null && events === null && (
-        <ErrorNotice error={error} title="Events of the cluster could not be read." />
+        <ErrorNotice error={error} title="Could not load the cluster events." />
       )}
-      {events === null && error === null && <LoadingRows label="Reading events" rows={4} />}
+      {events === null && error === null && <LoadingRows label="Loading events" rows={4} />}
       {events?.length === 0 && <p className={classes.calm}>No recent events.</p>}
       {events !== null && events.length > 0 && (
         <ul className={timeline.rows}>

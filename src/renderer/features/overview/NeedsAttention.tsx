@@ -1,4 +1,4 @@
-// The findings about the cluster, the most serious first: what is wrong and why, what to do, and the way there.
+// Lists the cluster's health findings, most severe first, each with its cause, remedy and a link.
 import { Button } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { Link } from 'react-router'

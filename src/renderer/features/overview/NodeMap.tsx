@@ -1,4 +1,4 @@
-// Quorum and the nodes with their tasks on them.
+// Shows the quorum and a tile with the tasks of each node.
 import { useMemo } from 'react'
 import { Link } from 'react-router'
 import type { Task } from '../../../shared/model/task.ts'
@@ -14,7 +14,7 @@ import { nodeTiles } from './nodeTiles.ts'
 import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
-/** Eight rows of five, two of them the quorum's; where even they do not hold all, four rows leave room for the rest. */
+/** Eight rows of five cells, two of which show the quorum. If the nodes do not all fit, only four rows are shown. */
 const mostTiles = 38
 const fewTiles = 18
 

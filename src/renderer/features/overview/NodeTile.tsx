@@ -1,4 +1,4 @@
-// One node on the map: name, role, state, hardware, and its tasks as a comb.
+// One node on the map: name, role, state, hardware, and its tasks as a honeycomb.
 import { memo } from 'react'
 import { Link } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -23,7 +23,7 @@ export interface NodeTileProps {
   readonly taskHref: (task: Task) => string | undefined
 }
 
-/** Draws again only when its node or its tasks are other ones; which handler it holds does not matter to what is seen. */
+/** Rerenders only if the node or its tasks change. A new `taskHref` function does not affect the output. */
 export const NodeTile = memo(DrawnTile, (before, after) => {
   return (
     before.node === after.node &&

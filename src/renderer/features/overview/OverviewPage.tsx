@@ -1,4 +1,4 @@
-// A cluster at a glance: is it well, why not, what needs attention, what failed lately, what runs where, what happened last.
+// The cluster overview: health, findings, recent failures, task placement and latest events.
 import { useCluster } from '../../api/cluster.ts'
 import { useEvents } from '../activity/useEvents.ts'
 import { FirstSteps } from './FirstSteps.tsx'
@@ -10,7 +10,7 @@ import { RecentFailures } from './RecentFailures.tsx'
 import { SinglePoints } from './SinglePoints.tsx'
 import classes from './Overview.module.css'
 
-/** Failures of a day stand between everything else that happened. */
+/** Large enough to include a day's failures among all the other events. */
 const mostEvents = 200
 
 export function OverviewPage() {

@@ -1,4 +1,4 @@
-// Quorum drawn: the managers, how many answer, how many are needed.
+// Shows the managers, how many are reachable and how many the quorum needs.
 import { useMemo } from 'react'
 import { Link } from 'react-router'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
@@ -54,7 +54,7 @@ export function QuorumTile({ quorum, nodes }: QuorumTileProps) {
   )
 }
 
-/** One part a manager, a tick behind the last one that is needed. */
+/** One segment per manager, with a marker after the last one that the quorum needs. */
 function QuorumBar({ quorum: { managers, reachable, needed } }: Pick<QuorumTileProps, 'quorum'>) {
   return (
     <div className={classes.quorumBar} aria-hidden="true">

@@ -1,4 +1,4 @@
-// What failed by itself in the last 24 hours, and where to read why.
+// Unexpected failures of the last 24 hours, with links to the logs or the node.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -20,7 +20,7 @@ const well: ReadonlySet<ServiceHealth> = new Set(['running', 'complete', 'stoppe
 
 export interface RecentFailuresProps {
   readonly picture: ClusterPicture
-  /** Newest first; null while they are read. */
+  /** Newest first; null while loading. */
   readonly events: readonly SwarmEvent[] | null
 }
 
@@ -48,7 +48,7 @@ export function RecentFailures({ picture, events }: RecentFailuresProps) {
             const { type, actorId, actorName, text, at } = event
             const isNode = type === 'node'
             const exists = (isNode ? nodesById : servicesById).has(actorId)
-            // Of a series, the first line says how often, the second how it ended last.
+            // For repeated failures, the first line shows the count and the second shows the last exit.
             const [what = text, last] = text.split(', last: ')
             const name = actorName || nodesById.get(actorId)?.hostname || actorId
             return (

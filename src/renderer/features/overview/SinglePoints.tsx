@@ -1,4 +1,4 @@
-// What depends on one node alone, each with what would remove it.
+// Lists single points of failure and how to fix each.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -34,13 +34,13 @@ export function SinglePoints({ picture }: { readonly picture: ClusterPicture }) 
       {points.data === undefined && points.error !== null && (
         <ErrorNotice
           error={errorData(points.error)}
-          title="Single points of failure could not be worked out."
+          title="Could not check for single points of failure."
           onRetry={() => void points.refetch()}
         />
       )}
       {points.data?.length === 0 && (
         <div className={classes.calm}>
-          <StatusWord status="ok">Any one node may fail, and every service goes on.</StatusWord>
+          <StatusWord status="ok">All services keep running if any single node fails.</StatusWord>
         </div>
       )}
       {visible.length > 0 && (

@@ -1,4 +1,3 @@
-// Whoever opens a cluster reads first whether it is well, then why not.
 import { expect, test } from 'vitest'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import { health, reason, service } from '../../../testing/renderer/apiFixtures.ts'
@@ -9,18 +8,18 @@ const read = (given: ClusterHealth, services = [service(), service()]) =>
     .map((part) => part.text)
     .join('')
 
-test('a cluster that is well says so and no more', () => {
+test('a healthy cluster gets only the service count', () => {
   expect(read(health())).toBe('All 2 services running.')
 })
 
-test('one gap names the service, the count and the cause', () => {
+test('a single degraded service is shown with its replica count and cause', () => {
   const gap = reason({ text: 'web runs 1 of 2 replicas', because: 'no node fits the second' })
   expect(read(health({ overall: 'degraded', reasons: [gap] }))).toBe(
     '1 service degraded: web runs 1 of 2 replicas because no node fits the second.',
   )
 })
 
-test('what happens on purpose follows, also where all is well', () => {
+test('intentional changes are mentioned even if the cluster is healthy', () => {
   const draining = reason({
     kind: 'nodeDraining',
     text: 'node7 drains',
@@ -28,17 +27,17 @@ test('what happens on purpose follows, also where all is well', () => {
   })
   const updating = reason({ kind: 'serviceUpdating', text: 'web updates' })
   expect(read(health({ ongoing: [draining, updating] }))).toBe(
-    'All 2 services running, while node7 drains and 1 more change goes on.',
+    'All 2 services running, while node7 drains and 1 more change is in progress.',
   )
 })
 
-test('the object is a link in the tone of its reason, the rest is words', () => {
+test("the object's name is a link in the reason's tone, and the rest is plain text", () => {
   const parts = healthSentence(health({ overall: 'degraded', reasons: [reason()] }), [])
   expect(parts[2]).toMatchObject({ kind: 'link', text: 'web', tone: 'warn', target: { id: 's1' } })
   expect(parts[3]).toEqual({ kind: 'text', text: ' runs 1 of 2 replicas' })
 })
 
-test('of several problems it names one of each kind first, and counts the rest', () => {
+test('with several problems, names one of each kind first and counts the rest', () => {
   const link = { kind: 'node', id: 'n3', name: 'node3' } as const
   const down = reason({ kind: 'nodeDown', text: 'node3 is down', link })
   const gaps = ['a', 'b', 'c', 'd'].map((name) =>
@@ -52,7 +51,7 @@ test('of several problems it names one of each kind first, and counts the rest',
   expect(told(...gaps, down, full)).toBe('6 problems: a, node3, b and 2 more.')
 })
 
-test('a lost quorum comes first in words', () => {
+test('a lost quorum leads the sentence', () => {
   const lost = reason({
     kind: 'quorumLost',
     severity: 'critical',
@@ -68,11 +67,11 @@ test.each([
   ['The update is paused: its health check fails', 'its health check fails'],
   ['The update is paused', ''],
   ['Image shop/api:9 was not found', 'image shop/api:9 was not found'],
-])('the cause %j is told as %j', (because, clause) => {
+])('the cause %j is shortened to %j', (because, clause) => {
   expect(causeClause(because)).toBe(clause)
 })
 
-test('what the engine says of a machine stands in brackets', () => {
+test("Docker's message about a node is put in parentheses", () => {
   const down = reason({
     kind: 'nodeDown',
     text: 'node3 is down',
@@ -84,7 +83,7 @@ test('what the engine says of a machine stands in brackets', () => {
   )
 })
 
-test('a crash loop is told with its exit, not with a count that always changes', () => {
+test('a crash loop shows its exit code but not its restart count', () => {
   const loop = reason({
     kind: 'crashLooping',
     text: 'web is crash looping',
@@ -95,12 +94,12 @@ test('a crash loop is told with its exit, not with a count that always changes',
   )
 })
 
-test('a service that starts or is stopped is not said to run', () => {
+test('starting and stopped services do not count as running', () => {
   expect(read(health(), [service(), service({ health: 'stopped' })])).toBe('1 service running.')
   expect(read(health(), [service(), service({ health: 'starting' })])).toBe('No problems.')
 })
 
-test('what goes wrong during an update is not told as its cause', () => {
+test('a failure during an update is not presented as the cause of the update', () => {
   const updating = reason({
     kind: 'serviceUpdating',
     text: 'web is updating',

@@ -1,4 +1,4 @@
-// The one sentence of a cluster: first whether it is well, then why not, each reason with what to open. Pure.
+// Builds the overview's headline: the overall health, then the reasons with links.
 import type { ClusterHealth, HealthReason } from '../../../shared/model/cluster.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
@@ -6,7 +6,7 @@ import { formatCount, formatPlural } from '../../ui/format.ts'
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'hold'
 
-/** A stretch of the sentence: plain words, or words that open something. */
+/** Plain text or a link. */
 export type SentencePart =
   | { readonly kind: 'lead'; readonly text: string }
   | { readonly kind: 'text'; readonly text: string }
@@ -15,16 +15,15 @@ export type SentencePart =
       readonly text: string
       readonly tone: Tone
       readonly target: NonNullable<HealthReason['link']>
-      /** What is told of it. */
       readonly about: HealthReason['kind']
     }
 
-/** The headline keeps to one line: the list below it has the rest. */
+/** The headline must fit on one line. The list below it shows the rest. */
 const mostNames = 3
 
 /**
- * As in `1 service degraded: shop_search runs 2 of 3 replicas because no node fits.`, of several problems only what they are about:
- * `2 services crash looping, 1 node down: shop_api, node3 and shop_web.`
+ * One problem: `1 service degraded: shop_search runs 2 of 3 replicas because no node fits.`
+ * Several problems: `2 services crash looping, 1 node down: shop_api, node3 and shop_web.`
  */
 export function healthSentence(
   health: ClusterHealth,
@@ -51,7 +50,7 @@ export function healthSentence(
     }
     if (left > 0 && shown.length > 0) say(` and ${left} more`)
   } else {
-    // These may last for months: the list of findings says so, the headline does not.
+    // These can last for months, so they appear only in the list of findings.
     const lasting = ['versionsApart', 'namesShared', 'notBackedUp']
     const passing = health.ongoing.filter(({ kind }) => !lasting.includes(kind))
     const [change, ...more] = passing
@@ -59,7 +58,11 @@ export function healthSentence(
       say(', while ')
       sayReason(parts, change)
       if (more.length > 0)
-        say(more.length === 1 ? ' and 1 more change goes on' : ` and ${more.length} more changes go on`)
+        say(
+          more.length === 1
+            ? ' and 1 more change is in progress'
+            : ` and ${more.length} more changes are in progress`,
+        )
     }
   }
   say('.')
@@ -73,7 +76,7 @@ function oneOfEachFirst(reasons: readonly HealthReason[]): readonly HealthReason
   return reasons.toSorted((a, b) => (turnOf.get(a) ?? 0) - (turnOf.get(b) ?? 0))
 }
 
-/** Where more of it is told. */
+/** The page with details about a reason. */
 export function reasonAddress(
   connectionId: string,
   about: HealthReason['kind'],
@@ -83,7 +86,7 @@ export function reasonAddress(
   return kind === 'node' ? address.node(connectionId, id) : address.service(connectionId, name)
 }
 
-/** What happens on purpose, or goes on for months. */
+/** Conditions that are intentional or long-lived are not shown as warnings. */
 const calm: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
   versionsApart: 'hold',
   namesShared: 'hold',
@@ -93,11 +96,10 @@ const calm: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
   serviceUpdating: 'busy',
 }
 
-/** How strongly a reason is shown. */
 export const toneOf = ({ severity, kind }: HealthReason): Tone =>
   severity === 'critical' ? 'bad' : (calm[kind] ?? 'warn')
 
-/** What the first clause counts, in this order. */
+/** The kinds that the first clause counts, in display order. */
 const counted: readonly (readonly [
   HealthReason['kind'],
   'service' | 'node' | 'manager' | 'file server',
@@ -110,18 +112,18 @@ const counted: readonly (readonly [
   ['nodeDown', 'node', 'down'],
   ['nodeLeft', 'node', 'gone'],
   ['dataLeft', 'service', 'without its data'],
-  ['managerUnreachable', 'manager', 'out of reach'],
+  ['managerUnreachable', 'manager', 'unreachable'],
   ['addressGone', 'manager', 'at an old address'],
   ['networkBroken', 'node', 'losing packets'],
   ['shareHung', 'file server', 'not responding'],
   ['shareFull', 'file server', 'low on space'],
   ['dataNotInVolume', 'service', 'without a data volume'],
   ['outOfMemory', 'service', 'out of memory'],
-  ['memoryNearLimit', 'service', 'short of memory'],
-  ['throttled', 'service', 'short of CPU'],
-  ['diskFull', 'node', 'short of disk'],
-  ['memoryFull', 'node', 'short of memory'],
-  ['clockApart', 'node', 'off the time'],
+  ['memoryNearLimit', 'service', 'low on memory'],
+  ['throttled', 'service', 'CPU-throttled'],
+  ['diskFull', 'node', 'low on disk space'],
+  ['memoryFull', 'node', 'low on memory'],
+  ['clockApart', 'node', 'with clock skew'],
 ]
 
 const mostKinds = 2
@@ -153,7 +155,7 @@ const linkTo = (
   text: string,
 ): SentencePart => ({ kind: 'link', text, tone: toneOf(reason), target, about: reason.kind })
 
-/** The object's name becomes the link; where the text does not begin with it, the whole clause does. */
+/** Links the object's name, or the whole clause if the text does not start with the name. */
 function sayReason(parts: SentencePart[], reason: HealthReason): void {
   const because = causeOf(reason)
   const { link } = reason
@@ -168,23 +170,23 @@ function sayReason(parts: SentencePart[], reason: HealthReason): void {
   }
 }
 
-/** Engine words about a machine stand in brackets; causes in plain words follow `because`. */
+/** Docker's messages about a node go in parentheses. Plain-language causes follow "because". */
 function causeOf({ kind, because }: HealthReason): string {
   if (because === null) return ''
   if (kind === 'shareHung' || kind === 'shareFull') return ` (${causeClause(because)})`
   if (kind === 'nodeDown' || kind === 'managerUnreachable') return ` (${because})`
-  // How often it crashed changes with every look.
+  // Drop the restart count, which changes with every poll.
   const clause = causeClause(
     kind === 'crashLooping' ? because.replace(/^.* restarts in [^,]*(?:, |$)/, '') : because,
   )
   if (clause === '') return ''
-  // What goes wrong on the way is not why it changes.
+  // A problem during an update is not the cause of the update, so "because" would be wrong.
   const isAside =
     kind === 'serviceUpdating' || kind === 'rolledBack' || kind === 'crashLooping' || kind === 'networkBroken'
   return isAside ? ` (${clause})` : ` because ${clause}`
 }
 
-/** The first clause of a cause, to follow `because`: the whole of it stands where the service is listed. */
+/** The first clause of a cause, for use after "because". The service list shows the full text. */
 export function causeClause(because: string): string {
   const cause = because.replace(/^The (?:update|rollback) is paused(?:: )?/, '')
   const [first = ''] = cause.split(/: |; | \(/, 1)

@@ -1,4 +1,3 @@
-// The map of nodes stays readable: it is capped, and what is not well is never among what is left out.
 import { expect, test } from 'vitest'
 import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
 import { change, node, task } from '../../../testing/renderer/apiFixtures.ts'
@@ -17,18 +16,18 @@ const nodes = [
   node({ id: 'd', hostname: 'node12', state: 'down' }),
 ]
 
-test('managers come first, then names as people count', () => {
+test('sorts managers first, then by name in natural order', () => {
   expect(names({ nodes }, 10)).toEqual(['node11', 'node9', 'node10', 'node12'])
 })
 
-test('where the map is capped, a node that is down is shown before the healthy ones', () => {
+test('if the map is truncated, down nodes come before healthy nodes', () => {
   expect(names({ nodes }, 2)).toEqual(['node12', 'node11'])
   expect(nodeTiles(objects({ nodes }), 2)).toMatchObject({ left: 2, leftUnwell: 0 })
   const down = nodes.map((each) => ({ ...each, state: 'down' as const }))
   expect(nodeTiles(objects({ nodes: down }), 2)).toMatchObject({ left: 2, leftUnwell: 2 })
 })
 
-test('tasks that have ended are not on the map', () => {
+test('omits finished tasks', () => {
   const tasks = [
     task({ id: 't1', nodeId: 'a' }),
     task({ id: 't2', nodeId: 'a', phase: 'complete' }),

@@ -1,4 +1,4 @@
-// Which nodes the map shows, in which order, and with which tasks. Pure.
+// Selects and orders the nodes and tasks for the node map.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { byName } from '../../../shared/text/byName.ts'
@@ -9,21 +9,21 @@ import { nodeStatus, type StatusAndWord } from '../../ui/status.ts'
 export interface NodeTileFacts {
   readonly node: SwarmNode
   readonly status: StatusAndWord
-  /** Those that are there now; what has ended is history. */
+  /** Excludes finished tasks. */
   readonly tasks: readonly Task[]
 }
 
 export interface NodeTiles {
   readonly tiles: readonly NodeTileFacts[]
-  /** Nodes that are left out because the map would be too large to read. */
+  /** The number of nodes that are omitted to keep the map readable. */
   readonly left: number
-  /** How many of those are not well. */
+  /** How many of the omitted nodes are unhealthy. */
   readonly leftUnwell: number
 }
 
 /**
- * Managers first, then by name. Where there are more than `most`, those that are not well come first, so that none of
- * them is hidden while a healthy one is shown.
+ * Managers first, then by name. With more than `max` nodes, unhealthy nodes come first, so that none is hidden
+ * while a healthy node is shown.
  */
 export function nodeTiles(objects: Pick<ClusterObjects, 'nodes' | 'tasksByNode'>, most: number): NodeTiles {
   const all = objects.nodes.map((node): NodeTileFacts => {

@@ -1,4 +1,3 @@
-// Single points of failure on the overview.
 import { expect, test } from 'vitest'
 import type { SinglePoint } from '../../../shared/model/failure.ts'
 import { pointRows } from './pointRows.ts'
@@ -12,7 +11,7 @@ const point = (name: string, kind: 'oneReplica' | 'volume', remedy: string): Sin
   causes: [{ kind, text: '', remedy, action: null }],
 })
 
-test('services that only lack a second replica share a row until all are asked for', () => {
+test('services that only lack a second replica share a row until the list is expanded', () => {
   const points = [
     point('db', 'volume', 'Use a share.'),
     ...['a', 'b', 'c', 'd', 'e', 'f'].map((name) => point(name, 'oneReplica', 'Run 2 replicas.')),

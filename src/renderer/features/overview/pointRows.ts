@@ -1,4 +1,4 @@
-// Single points of failure as rows: what would only be down for moments for want of a second replica shares one. Pure.
+// Rows for the single points of failure. Services that only lack a second replica share one row.
 import type { FailureCause, SinglePoint } from '../../../shared/model/failure.ts'
 import { formatList } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
@@ -16,7 +16,7 @@ const isOneReplica = ({ causes }: SinglePoint): boolean => causes.every(({ kind 
 /** As many names as fit into a line. */
 const mostNamed = 5
 
-/** @param apart each in a row of its own */
+/** @param isExpanded gives every service its own row */
 export function pointRows(points: readonly SinglePoint[], apart: boolean): readonly PointRow[] {
   const together = points.filter(isOneReplica)
   if (apart || together.length < 3) return points.map(rowOf)
@@ -27,8 +27,8 @@ export function pointRows(points: readonly SinglePoint[], apart: boolean): reado
       tone: 'idle',
       text: `${together.length} services run one replica`,
       link: null,
-      detail: `${formatList(names, mostNamed)}. If its node fails, each is down until it starts again.`,
-      remedies: ['Run 2 replicas of each that may run twice.'],
+      detail: `${formatList(names, mostNamed)}. If a node fails, its services are down until they restart.`,
+      remedies: ['Scale to 2 replicas if the service supports it.'],
       action: null,
     },
   ]

@@ -1,4 +1,3 @@
-// Quorum in a sentence. Pure.
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
 
@@ -6,25 +5,29 @@ export interface QuorumWords extends StatusAndWord {
   readonly sentence: string
 }
 
-/** As in `3 of 3 managers answer. 2 are needed, so 1 may be lost.` */
+/** As in `3 of 3 managers reachable. Changes need a majority of 2, so 1 can fail.` */
 export function quorumWords({ managers, reachable, needed }: ClusterHealth['quorum']): QuorumWords {
-  const answer = `${reachable} of ${managers} ${managers === 1 ? 'manager answers' : 'managers answer'}.`
+  const answer = `${reachable} of ${managers} ${managers === 1 ? 'manager' : 'managers'} reachable.`
   const spare = reachable - needed
   if (spare < 0) {
     const missing = needed - reachable
     return {
       status: 'bad',
       word: 'Quorum lost',
-      sentence: `${answer} ${needed} are needed: bring back ${missing === 1 ? 'one' : missing} to change anything.`,
+      sentence: `${answer} Changes need a majority of ${needed}, so bring back ${missing === 1 ? 'one' : missing}.`,
     }
   }
   if (managers === 1) {
-    return { status: 'ok', word: 'One manager', sentence: `${answer} With one manager, none may be lost.` }
+    return {
+      status: 'ok',
+      word: 'One manager',
+      sentence: `${answer} If it fails, the swarm cannot be managed.`,
+    }
   }
-  const lose = spare === 0 ? 'none may be lost' : `${spare} may be lost`
+  const lose = spare === 0 ? 'there is none to spare' : `${spare} can fail`
   return {
     status: spare === 0 ? 'warn' : 'ok',
-    word: spare === 0 ? 'Quorum is tight' : 'Quorum holds',
-    sentence: `${answer} ${needed} are needed, so ${lose}.`,
+    word: spare === 0 ? 'Quorum at risk' : 'Quorum healthy',
+    sentence: `${answer} Changes need a majority of ${needed}, so ${lose}.`,
   }
 }

@@ -1,4 +1,3 @@
-// Recent failures: what still matters of the last day, told once.
 import { expect, test } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { recentFailures } from './recentFailures.ts'
@@ -29,11 +28,11 @@ test('each service or node is named once, with its latest failure', () => {
   expect(shown([event('3', 'web', 1), event('2', 'db', 2), event('1', 'web', 3)])).toEqual(['3', '2'])
 })
 
-test('what is solved stays for an hour, what is not for a day', () => {
+test('keeps resolved failures for an hour and unresolved failures for a day', () => {
   const events = [event('a', 'web', 0.5), event('b', 'db', 2), event('c', 'pdf', 20), event('d', 'old', 25)]
   expect(shown(events, ['web', 'db'])).toEqual(['a solved', 'c'])
 })
 
-test('what went as wished is no failure', () => {
+test('ignores successful events', () => {
   expect(shown([event('a', 'web', 1, 'ok')])).toEqual([])
 })

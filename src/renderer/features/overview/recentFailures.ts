@@ -1,9 +1,9 @@
-// What failed by itself within a day: one row for each service or node, the latest first. Pure.
+// Unexpected failures of the last day: one row per service or node, newest first.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
 export interface Failure {
   readonly event: SwarmEvent
-  /** What it is about is well again. */
+  /** The service or node has recovered. */
   readonly isSolved: boolean
 }
 
@@ -12,7 +12,7 @@ const dayMs = 24 * hourMs
 
 /**
  * @param events newest first
- * @param isWell whether what an event is about is well now
+ * @param isHealthy whether the event's service or node is healthy now
  */
 export function recentFailures(
   events: readonly SwarmEvent[],

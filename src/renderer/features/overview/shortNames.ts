@@ -1,11 +1,11 @@
-// Host names that differ only in a part, shortened to that part, so that they fit in a cell. Pure.
+// Shortens hostnames to the part that differs, so that they fit in a cell.
 
 interface Named {
   readonly id: string
   readonly hostname: string
 }
 
-/** `demo-node1`, `demo-node2` become `node1`, `node2`; domains go; what would be empty or unclear stays whole. */
+/** `demo-node1` and `demo-node2` become `node1` and `node2`. Drops domains, and always keeps the last segment. */
 export function withoutCommonPart(nodes: readonly Named[]): ReadonlyMap<string, string> {
   const hosts = nodes.map(({ id, hostname }) => ({
     id,

@@ -1,12 +1,11 @@
-// What the headline says stands for some seconds, so that it can be read while tasks and nodes come and go.
+// Holds the headline for a few seconds, so that it stays readable while the cluster changes quickly.
 import { useEffect, useState } from 'react'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 
-/** Milliseconds. */
 const holdMs = 5_000
 const weights = { healthy: 0, degraded: 1, critical: 2 } as const
 
-/** The health to show: a worse one at once, any other once the one before was shown for `holdMs`. */
+/** Worse health is shown immediately. Other changes wait until the last value has been shown for `HOLD_MS`. */
 export function useHeldHealth(health: ClusterHealth | null): ClusterHealth | null {
   const [held, setHeld] = useState({ health, since: 0 })
   useEffect(() => {

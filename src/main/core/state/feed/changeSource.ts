@@ -1,15 +1,15 @@
-// One watcher's view of the live picture: whole at first, then each difference; what waits is merged into one.
+// Streams the full cluster state to one watcher, then each change. Queued changes are merged.
 import type { CoalescedSource } from '../../../../shared/contract/index.ts'
 import type { ClusterChange } from '../../../../shared/model/cluster.ts'
 import { mergeChanges, splitChange } from './clusterChanges.ts'
 import { Pulse } from '../../jobs/pulse.ts'
 
-/** Registers a listener for changes and gives what ends it. */
+/** Returns an unsubscribe function. */
 export type Subscribe = (listener: (change: ClusterChange) => void) => () => void
 
 /**
- * @param first the whole picture at the moment of the call
- * @param signal ends the stream quietly
+ * @param first returns the current full state
+ * @param signal ends the stream without an error
  */
 export function changeSource(
   first: () => ClusterChange,

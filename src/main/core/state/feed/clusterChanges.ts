@@ -1,10 +1,10 @@
-// From one snapshot of the live picture to the next as a ClusterChange: only what differs, and how two changes become one.
+// Diffs two cluster states into a ClusterChange, and merges and splits changes.
 import { isDeepStrictEqual } from 'node:util'
 import type { ClusterChange, ClusterHealth } from '../../../../shared/model/cluster.ts'
 import { isWhole, type ClusterState } from '../clusterState.ts'
 import { clusterHealth } from '../health/health.ts'
 
-/** The whole picture, as a watcher gets it first and after each full reading. */
+/** The full state. A watcher receives it first, and again after each resync. */
 export function wholePicture(state: ClusterState): ClusterChange {
   return {
     reset: true,
@@ -21,7 +21,7 @@ export function wholePicture(state: ClusterState): ClusterChange {
   }
 }
 
-/** What differs, or null where nothing does but `asOf`. Objects that did not change are the same objects in both. */
+/** Null if only `asOf` differs. Compares by identity, so unchanged objects must be reused. */
 export function differences(before: ClusterState, after: ClusterState): ClusterChange | null {
   const nodes = mapDifference(before.nodes, after.nodes)
   const services = mapDifference(before.services, after.services)
@@ -68,7 +68,7 @@ export function differences(before: ClusterState, after: ClusterState): ClusterC
   }
 }
 
-/** Two changes that wait become one with the same effect. */
+/** Merges two queued changes into one with the same effect. */
 export function mergeChanges(older: ClusterChange, newer: ClusterChange): ClusterChange {
   if (newer.reset) return newer
   const removed = {
@@ -89,10 +89,10 @@ export function mergeChanges(older: ClusterChange, newer: ClusterChange): Cluste
   }
 }
 
-/** Objects in one item of a stream: some 20 ms of work. */
+/** Limits a stream item to about 20 ms of work. */
 const atOnce = 2_000
 
-/** The first objects of a long change, which is complete with the last ones. */
+/** Splits a large change into its first chunk and the rest. Only the last chunk is marked as synced. */
 export function splitChange(change: ClusterChange): readonly [ClusterChange, ClusterChange | null] {
   const { nodes = [], services = [], networks = [], tasks = [], ...rest } = change
   if (nodes.length + services.length + networks.length + tasks.length <= atOnce) return [change, null]

@@ -1,4 +1,3 @@
-// The parts of the live picture: what changed, how changes merge, whose tasks are read next.
 import { describe, expect, it } from 'vitest'
 import type { ClusterChange } from '../../../../shared/model/cluster.ts'
 import { clusterHealth } from '../health/health.ts'
@@ -16,7 +15,7 @@ import { TaskAgenda } from './taskAgenda.ts'
 
 const before = sampleState({ nodes: [sampleNode()], services: [sampleService()], tasks: [sampleTask()] })
 
-describe('the delay after a slow turn', () => {
+describe('the delay after a slow poll', () => {
   it('stays short in a small swarm, so one stalled request does not leave its state stale', () => {
     expect(delayAfterTurn(15_000, 1_500, 100)).toEqual({ waitMs: 3_000, pauseMs: 3_000 })
   })
@@ -26,12 +25,12 @@ describe('the delay after a slow turn', () => {
   })
 })
 
-describe('the differences between two pictures', () => {
-  it('are none where only the time of reading differs', () => {
+describe('the diff of two states', () => {
+  it('is null if only the timestamp differs', () => {
     expect(differences(before, { ...before, asOf: '2026-01-31T11:00:00.000Z' })).toBeNull()
   })
 
-  it('hold only what changed and what is gone', () => {
+  it('contains only changed and removed objects', () => {
     const node = sampleNode({ id: 'node2' })
     const after = { ...before, nodes: new Map([...before.nodes, [node.id, node]]), tasks: new Map() }
     const change = differences(before, after)
@@ -40,16 +39,16 @@ describe('the differences between two pictures', () => {
     expect(change).not.toHaveProperty('health')
   })
 
-  it('hold the health where it changes', () => {
+  it('contains the health if it changed', () => {
     const service = sampleService({ running: 0, desired: 1, health: 'degraded' })
     const after = { ...before, services: new Map([[service.id, service]]) }
     expect(differences(before, after)?.health?.overall).toBe('critical')
   })
 })
 
-describe('two changes that wait', () => {
+describe('merging two changes', () => {
   const change = { reset: false, synced: true, asOf: null }
-  it('become one: the newer object, nothing that was removed, everything that came back', () => {
+  it('keeps newer and re-added objects, and drops removed objects', () => {
     const older = {
       ...change,
       tasks: [sampleTask(), sampleTask({ id: 'b' })],
@@ -61,7 +60,7 @@ describe('two changes that wait', () => {
     expect(merged.removed?.tasks?.sort()).toEqual(['b', 'd'])
   })
 
-  it('keep a reset that has not been read, and what only the older one says', () => {
+  it('keeps an unconsumed reset, and fields that only the older change has', () => {
     const merged = mergeChanges(wholePicture(before), {
       ...change,
       services: [sampleService({ version: 2 })],
@@ -72,19 +71,19 @@ describe('two changes that wait', () => {
     expect(merged.health?.overall).toBe('healthy')
   })
 
-  it('are just the newer one where that begins afresh', () => {
+  it('returns the newer change if it is a reset', () => {
     const fresh = wholePicture(before)
     expect(mergeChanges({ ...change, removed: { tasks: ['x'] } }, fresh)).toBe(fresh)
   })
 
-  it('clear a problem that is over', () => {
+  it('clears a resolved problem', () => {
     const problem = { code: 'swarm.locked', message: '', hint: '', retryable: false } as const
     expect(mergeChanges({ ...change, problem }, { ...change, problem: null }).problem).toBeNull()
   })
 })
 
-describe('a long change', () => {
-  it('is told in parts that are complete with the last one', () => {
+describe('a large change', () => {
+  it('is split into chunks, and only the last is marked as synced', () => {
     const tasks = Array.from({ length: 4_500 }, (_, i) => sampleTask({ id: `t${i}` }))
     const whole = wholePicture({ ...before, tasks: new Map(tasks.map((each) => [each.id, each])) })
     const parts: ClusterChange[] = []
@@ -102,8 +101,8 @@ describe('a long change', () => {
   })
 })
 
-describe('a reading that repeats what is known', () => {
-  it('gives the very same map and list', () => {
+describe('a poll without changes', () => {
+  it('returns the same map and list instances', () => {
     const known = new Map([['node1', sampleNode()]])
     expect(keepSameById(known, [sampleNode()])).toBe(known)
     expect(keepSameById(known, [sampleNode({ state: 'down' })])).not.toBe(known)
@@ -114,13 +113,13 @@ describe('a reading that repeats what is known', () => {
   })
 })
 
-describe('the picture', () => {
+describe('the feed snapshot', () => {
   const empty: Picture = {
     state: { ...before, services: new Map(), tasks: new Map() },
     tasksOf: new Map(),
     exitsOf: new Map(),
   }
-  it('explains a service from its tasks and forgets both together', () => {
+  it("derives a service's reason from its tasks, and removes the tasks with the service", () => {
     const service = sampleService({ running: 0, desired: 1 })
     const failure = sampleTask({
       state: 'rejected',
@@ -136,7 +135,7 @@ describe('the picture', () => {
     expect([gone.state.services.size, gone.state.tasks.size, gone.tasksOf.size]).toEqual([0, 0, 0])
   })
 
-  it('keeps no more of a long history than the latest failure of a place where nothing runs', () => {
+  it('keeps only the last failure of a slot without a running task', () => {
     const history = Array.from({ length: 50 }, (_, i) =>
       sampleTask({
         id: `t${i}`,
@@ -153,7 +152,7 @@ describe('the picture', () => {
     expect(picture.tasksOf.get('web')).toHaveLength(51)
   })
 
-  it('knows for how long a task ran, which the engine forgets with its end', () => {
+  it('keeps the start time of a task, which Docker drops when the task exits', () => {
     const shown = withServices(empty, [sampleService()], null, 0)
     const runs = sampleTask({ startedAt: '2026-01-31T10:00:00Z' })
     const failed = sampleTask({ state: 'failed', desiredState: 'shutdown', since: '2026-01-31T10:00:43Z' })
@@ -164,7 +163,7 @@ describe('the picture', () => {
     expect((exit?.at ?? 0) - (exit?.startedAt ?? 0)).toBe(43_000)
   })
 
-  it('sees a crash loop by the clock of the manager, whatever the time is here', () => {
+  it("detects a crash loop by the manager's clock, regardless of the local time", () => {
     const start = Date.parse('2026-01-31T10:00:00Z')
     const at = (second: number): string => new Date(start + second * 1000).toISOString()
     const info = normalizeClusterInfo({ ...manager, SystemTime: at(0) }, swarm, '1.41', start + 600_000)
@@ -190,13 +189,13 @@ describe('the picture', () => {
     ])
   })
 
-  it('is the very same where nothing changed', () => {
+  it('is the same instance if nothing changed', () => {
     const shown = withServices(empty, [sampleService()], null, 0)
     expect(withServices(shown, [sampleService()], new Set(['web']), 0)).toBe(shown)
   })
 })
 
-describe('whose tasks are read next', () => {
+describe('the task poll scheduler', () => {
   const many = (count: number) =>
     new Map(
       Array.from({ length: count }, (_, i) => {
@@ -206,7 +205,7 @@ describe('whose tasks are read next', () => {
     )
   const settled = (id: string) => [sampleTask({ serviceId: id })]
 
-  it('is one settled service a turn, each in its time', () => {
+  it('picks one stable service per poll, in rotation', () => {
     const agenda = new TaskAgenda()
     const services = many(3)
     const read: string[] = []
@@ -219,7 +218,7 @@ describe('whose tasks are read next', () => {
     expect(read.sort()).toEqual(['s0', 's1', 's2'])
   })
 
-  it('is never the whole list, however much is unsettled', () => {
+  it('never picks all services, however many are unstable', () => {
     const services = new Map<string, ReturnType<typeof sampleService>>(
       [...many(1000)].map(([id, service]) => [id, { ...service, running: 0, health: 'degraded' as const }]),
     )
@@ -227,7 +226,7 @@ describe('whose tasks are read next', () => {
     expect(new TaskAgenda().next(services, () => [], 10_000).length).toBeLessThanOrEqual(mostInBatches)
   })
 
-  it('is a service that changed or is on screen, each turn', () => {
+  it('picks changed and watched services on every poll', () => {
     const agenda = new TaskAgenda()
     const services = many(10)
     for (const id of services.keys()) agenda.done(id, 10_000, false)
@@ -243,7 +242,7 @@ describe('whose tasks are read next', () => {
     expect(agenda.isBusy(20_000)).toBe(false)
   })
 
-  it('is each service that changed, also where the turns take longer than it is followed', () => {
+  it('picks every changed service, even after its fast-polling period has passed', () => {
     const agenda = new TaskAgenda()
     const services = many(1000)
     for (const id of services.keys()) agenda.touch(id, 0)
@@ -256,7 +255,7 @@ describe('whose tasks are read next', () => {
     expect(left.size).toBe(0)
   })
 
-  it('is an unsettled service less often while nothing moves', () => {
+  it('picks an unstable service less often while nothing changes', () => {
     const agenda = new TaskAgenda()
     const service = sampleService({ running: 0, desired: 1 })
     const services = new Map([[service.id, service]])
@@ -271,8 +270,8 @@ describe('whose tasks are read next', () => {
   })
 })
 
-describe('a wait', () => {
-  it('ends at a beat, also one that came before it', async () => {
+describe('Pulse.wait', () => {
+  it('resolves on a beat, even if the beat came first', async () => {
     const pulse = new Pulse()
     const { signal } = new AbortController()
     pulse.beat()
@@ -282,7 +281,7 @@ describe('a wait', () => {
     await waiting
   })
 
-  it('ends when the signal aborts', async () => {
+  it('resolves when the signal aborts', async () => {
     const controller = new AbortController()
     const waiting = new Pulse().wait(60_000, controller.signal)
     controller.abort()

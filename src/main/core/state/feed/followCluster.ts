@@ -1,4 +1,4 @@
-// One connection's work for the live picture: listen, read all once, then turn after turn, until something breaks.
+// Runs the feed for one connection: subscribes to events, syncs once, then polls until an error occurs.
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { changesOf, withoutScope, type ScopedEvent } from '../read/events.ts'
@@ -9,54 +9,52 @@ import { readCluster } from './readCluster.ts'
 import type { TaskAgenda } from './taskAgenda.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
-/** Milliseconds. A burst of events is one turn; a quick turn while something moves; a slow engine slows the turns. */
+/** A burst of events triggers only one poll. */
 const gather = 60
 const quickTurn = 1_000
 const calmTurn = 1_500
 const unwatchedTurn = 8_000
-/** Each reading brings all services, though nothing was heard of them. */
+/** Each poll fetches all services, even unchanged ones, so the interval grows with their number. */
 const perService = 0.5
 const slowestTurn = 15_000
 /** The backoff protects a manager from large reads, so its limit grows with the number of objects. */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5
-/** A stream of events that held so long is opened again soon; each that did not doubles the wait. */
+/** An event stream that stays open this long resets the backoff. Each shorter one doubles it. */
 const steady = 10_000
 const soon = 150
 const longestGap = 15_000
 
 export interface FollowParts {
   readonly agenda: TaskAgenda
-  /** A beat begins the next turn at once. */
+  /** A beat starts the next poll immediately. */
   readonly pulse: Pulse
   current(): Picture
-  /** Whether somebody looks at it, or did so a moment ago. */
+  /** Whether the cluster has a watcher or had a recent request. */
   isWatched(): boolean
-  /** Whether the tasks of a large swarm's settled services are wanted, too. */
+  /** Whether a large swarm must also load the tasks of its stable services. */
   readonly needsAll: () => boolean
   show(picture: Picture): void
-  /** What is remembered of a swarm's ended tasks. */
+  /** The recorded task exits of a swarm. */
   readonly exitsOf: (swarmId: string) => Picture['exitsOf']
-  /** What is known before most tasks of a large swarm are read. */
+  /** Receives an early snapshot while the tasks of a large swarm are still loading. */
   readonly preview: (picture: Picture) => void
-  /** The first reading is complete. */
   begin(picture: Picture, live: LiveReading): void
   turned(): void
-  /** An event of the swarm. */
   heard(event: SwarmEvent): void
-  /** Events may have been missed that the engine does not tell again by itself. */
+  /** Called if events may have been missed and the stream will not replay them. */
   missed(): void
 }
 
 /**
- * Returns when the signal aborts, or when a partial picture will do no longer.
- * @throws AppError what ended it otherwise, as `link.lost`, `swarm.*`, `timeout`
+ * Returns when the signal aborts, or when a partial snapshot is no longer enough.
+ * @throws AppError such as `link.lost`, `swarm.*` or `timeout`
  */
 export async function followCluster(engine: Engine, parts: FollowParts, outer: AbortSignal): Promise<void> {
   const inner = new AbortController()
   const signal = AbortSignal.any([outer, inner.signal])
   try {
-    // Listening begins before the reading, so that nothing falls between the two
+    // Subscribe before the sync, so that no change is missed in between.
     const ears: Ears = { live: null, early: false }
     const listening = failing(listen(engine, ears, parts, signal))
     const { link } = parts.current().state
@@ -91,7 +89,7 @@ async function turns(live: LiveReading, parts: FollowParts, signal: AbortSignal)
     const { waitMs, pauseMs } = delayAfterTurn(took, turn, services.size + nodes.size + tasks.size)
     await parts.pulse.wait(waitMs, signal)
     if (!willDo()) return
-    // A burst of events is one turn, and a heavy turn is not repeated at once
+    // Debounces events, and keeps an expensive poll from repeating immediately.
     await pause(pauseMs, signal)
   }
 }
@@ -107,13 +105,13 @@ export function delayAfterTurn(tookMs: number, intervalMs: number, objectCount: 
 
 interface Ears {
   live: LiveReading | null
-  /** Something was heard before the first reading was complete. */
+  /** An event arrived before the first sync finished. */
   early: boolean
 }
 
 /**
- * Hears events for as long as the engine answers. A stream that ends by itself, as a proxy cuts idle ones, is opened
- * again from the last event on; what may have been missed is read lightly, while the turns go on as ever.
+ * Listens for events. If the stream closes, as when a proxy drops idle connections, it resumes from the last
+ * event. An extra poll covers anything missed, without a full resync.
  */
 async function listen(engine: Engine, ears: Ears, parts: FollowParts, signal: AbortSignal): Promise<void> {
   let last: string | undefined
@@ -129,7 +127,7 @@ async function listen(engine: Engine, ears: Ears, parts: FollowParts, signal: Ab
         hear(event, ears, parts)
       }
     } catch (error) {
-      // One that cannot be opened is the engine's trouble, and the whole round's.
+      // If the stream cannot be opened at all, Docker has a problem, so fail the whole round.
       if (signal.aborted || opened === null) throw error
     }
     const held = performance.now() - (opened ?? 0)
@@ -147,7 +145,7 @@ function catchUp(ears: Ears, parts: FollowParts, last: string | undefined): void
 
 function hear(event: ScopedEvent, ears: Ears, parts: FollowParts): void {
   if (event.scope === 'swarm') parts.heard(withoutScope(event))
-  // Containers come and go on networks all the time; no network changes by it
+  // Containers connect and disconnect constantly, and that does not change the network.
   if (event.type === 'network' && (event.action === 'connect' || event.action === 'disconnect')) return
   if (ears.live === null) ears.early = true
   else heed(event, ears.live, parts)

@@ -1,11 +1,10 @@
-// Keeps an object that a new reading only repeats, so that "did it change" is a comparison of identities from then on.
+// Reuses unchanged objects across polls, so that later change detection can compare by identity.
 import { isDeepStrictEqual } from 'node:util'
 
-/** The old value where the new one says the same, else the new one. */
 export const keepSame = <T>(before: T | undefined, after: T): T =>
   before !== undefined && isDeepStrictEqual(before, after) ? before : after
 
-/** A map of a reading by id; the very same map where nothing in it changed. */
+/** Indexes `after` by id. Returns `before` itself if nothing changed. */
 export function keepSameById<T extends { readonly id: string }>(
   before: ReadonlyMap<string, T>,
   after: readonly T[],
@@ -15,7 +14,7 @@ export function keepSameById<T extends { readonly id: string }>(
   return same ? before : next
 }
 
-/** A list of a reading; the very same list where nothing in it changed. */
+/** Returns `before` itself if nothing changed. */
 export function keepSameList<T extends { readonly id: string }>(
   before: readonly T[] | undefined,
   after: readonly T[],

@@ -1,5 +1,5 @@
-// Keeps a picture true while the link holds: the engine's events say what to read again, and a steady turn reads what
-// has no events. One turn at a time, and a slow engine makes the turns slower.
+// Keeps a snapshot current while connected. Docker events trigger targeted reads, and regular polls cover
+// changes that have no events. Polls never overlap, and they slow down if Docker is slow.
 import type { Network } from '../../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
@@ -15,14 +15,14 @@ import { keepSame } from './keepSame.ts'
 import { withNetworks, withNodes, withServices, withTasks, type Picture } from './picture.ts'
 import { isUnsettled, type TaskAgenda } from './taskAgenda.ts'
 
-/** Milliseconds between two readings. Services hold the counts, so they come most often. */
+/** Services carry the task counts, so they are polled most often. */
 const servicesEvery = 1_500
 const nodesEvery = 4_000
 const restEvery = 30_000
-/** Whoever asks for services gets those of a reading that is at most so many times as old as it took. */
+/** A poll's services count as current for this many times the duration of that poll. */
 const worthWhile = 10
 
-/** What a turn reads besides what is due anyway. */
+/** What the next poll must read, even if it is not due. */
 export interface Wanted {
   services: boolean
   nodes: boolean
@@ -30,7 +30,7 @@ export interface Wanted {
 }
 
 interface ServicesRead {
-  /** By service id, what tells whether it changed since. */
+  /** Fingerprints for change detection, by service id. */
   readonly marks: ReadonlyMap<string, string>
   readonly changed: readonly Service[]
 }
@@ -39,16 +39,16 @@ export class LiveReading {
   readonly #engine: Engine
   readonly #agenda: TaskAgenda
   #marks: ReadonlyMap<string, string>
-  /** The latest lists as they came. */
+  /** The most recent raw responses. */
   #servicesAnswer: Buffer = Buffer.alloc(0)
   #nodesAnswer: Buffer = Buffer.alloc(0)
   #servicesAt = 0
   #nodesAt = 0
   #restAt = 0
   #wanted: Wanted = { services: false, nodes: false, rest: false }
-  /** The latest reading of services that is complete; milliseconds of `performance.now()`. */
+  /** The last completed poll of the services, in `performance.now()` milliseconds. */
   #read: { readonly began: number; readonly took: number }
-  /** When something was last heard that asks for a reading. */
+  /** When an event or a caller last requested a poll. */
   #heard = 0
 
   constructor(engine: Engine, agenda: TaskAgenda, marks: ReadonlyMap<string, string>, now: number) {
@@ -60,8 +60,9 @@ export class LiveReading {
   }
 
   /**
-   * Whether services are known as well as by reading them again: that began after this moment, or the picture is so young that
-   * it would take a good part of its age, and nothing was heard since. @param moment of `performance.now()`
+   * Whether polling the services again is unnecessary. True if the last poll started after `moment`, or if it
+   * is recent relative to its cost and no poll has been requested since.
+   * @param moment from `performance.now()`
    */
   isCurrent(moment: number): boolean {
     const { began, took } = this.#read
@@ -78,8 +79,8 @@ export class LiveReading {
   }
 
   /**
-   * One turn: reads what is wanted and due, and gives the next picture through `apply`.
-   * @param current the picture at this moment, which others may have replaced while a request was under way
+   * Reads everything that is requested or due, and passes the next snapshot to `apply`.
+   * @param current returns the latest snapshot, which may be replaced while a request is in progress
    */
   async turn(current: () => Picture, apply: (next: Picture) => void, signal: AbortSignal): Promise<void> {
     const now = Date.now()
@@ -114,7 +115,7 @@ export class LiveReading {
     if (raw !== null) this.#read = { began, took: performance.now() - began }
   }
 
-  /** Null where they are as before. */
+  /** Null if the nodes are unchanged. */
   async #askNodes(signal: AbortSignal): Promise<readonly SwarmNode[] | null> {
     const repeated = new RepeatedAnswer(this.#nodesAnswer)
     const nodes = await listNodes(this.#engine, signal, repeated)
@@ -123,7 +124,7 @@ export class LiveReading {
     return nodes
   }
 
-  /** A partial picture does not know what ran on a node that is lost, and the engine goes on counting it. */
+  /** Docker keeps counting tasks on a down node, and a partial snapshot does not know which services ran there. */
   async #touchLost({ state }: Picture, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
     const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')
     for (const id of await servicesOn(this.#engine, lost, signal)) this.#agenda.touch(id, Date.now())
@@ -143,7 +144,7 @@ export class LiveReading {
     return next
   }
 
-  /** A node comes or goes: its own tasks move, and what waited may find a place. */
+  /** When a node changes state, its tasks may move and pending tasks may be scheduled. */
   touchNodes(picture: Picture, nodes: ReadonlySet<string>, now: number): void {
     for (const task of picture.state.tasks.values()) {
       if (task.nodeId !== null && nodes.has(task.nodeId)) this.#agenda.touch(task.serviceId, now)
@@ -154,7 +155,7 @@ export class LiveReading {
     }
   }
 
-  /** Nothing is looked at where the answer is the same, and of a service that is as it was only its head. */
+  /** Skips parsing if the response is unchanged. Otherwise normalizes only the services that changed. */
   async #askServices(signal: AbortSignal): Promise<ServicesRead> {
     const marks = new Map<string, string>()
     const changed: Service[] = []

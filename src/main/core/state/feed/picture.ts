@@ -1,4 +1,4 @@
-// How readings become the next snapshot: each function takes the picture and one reading, and gives the next picture.
+// Pure functions that apply a poll result to a snapshot and return the next snapshot.
 import type { Network } from '../../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
@@ -8,12 +8,12 @@ import { judgeService } from '../health/judgeService.ts'
 import { exitsWith, noExits, withRestarts, type Exits } from '../health/restarts.ts'
 import { keepSame, keepSameById, keepSameList } from './keepSame.ts'
 
-/** What the feed knows: the snapshot it shows, and every task read, from which reasons and figures come. */
+/** The published state, plus the full task history from which health and counts are derived. */
 export interface Picture {
   readonly state: ClusterState
-  /** By service id, all tasks the engine remembers, by slot and newest first. */
+  /** All tasks in Docker's history, by service id. Sorted by slot, then newest first. */
   readonly tasksOf: ReadonlyMap<string, readonly Task[]>
-  /** By service id, the unplanned ends of tasks, also of those that the engine has dropped since. */
+  /** Unexpected task exits by service id, including tasks that Docker has since pruned. */
   readonly exitsOf: ReadonlyMap<string, Exits>
 }
 
@@ -24,8 +24,8 @@ export const withNetworks = (picture: Picture, networks: readonly Network[]): Pi
   withState(picture, { networks: keepSameById(picture.state.networks, networks) })
 
 /**
- * The services after a reading.
- * @param changed those that were read anew @param present the ids of all that exist; null where only some were asked for
+ * @param changed new or changed services
+ * @param present the ids of all existing services, or null if only some were polled
  * @param now milliseconds
  */
 export function withServices(
@@ -47,8 +47,9 @@ export function withServices(
 }
 
 /**
- * The tasks of some services after a reading, and the reasons that follow from them. @param now milliseconds
- * @param all the present tasks of all services, where the picture does not have them yet
+ * Applies the polled tasks of some services and reevaluates their health.
+ * @param now milliseconds
+ * @param all the current tasks of all services, if the snapshot does not have them yet
  */
 export function withTasks(
   picture: Picture,
@@ -71,7 +72,7 @@ export function withTasks(
     const exits = exitsOf.get(id) ?? noExits
     const reading = { before, history, nodes, present }
     const known = service === undefined ? exits : exitsWith(exits, service, list, reading)
-    // Most services have none, and there may be thousands of them.
+    // Store no empty entries: there may be thousands of services, and most have no exits.
     if (known !== noExits) exitsOf.set(id, known)
     const after = keepSameList(before, withRestarts(list, known))
     if (after !== before) renewed.set(id, after)
@@ -83,14 +84,14 @@ export function withTasks(
     for (const [id, tasks] of renewed) tasksOf.set(id, tasks)
     known = withKept({ ...picture, tasksOf, exitsOf }, changed, picture.tasksOf)
   }
-  // Whether it is still starting, or crash looping, changes by mere passing of time
+  // Reevaluate unchanged services too, because "starting" and "crash looping" depend on the time.
   const explained = [...read.keys()]
     .map((id) => known.state.services.get(id))
     .filter((service) => service !== undefined)
   return { picture: withServices(known, explained, null, now), changed }
 }
 
-/** The engine tells when the present state of a task began, and not when it ran. */
+/** Docker reports only when a task entered its current state, so carry the start time over. */
 function withStarts(tasks: readonly Task[], before: readonly Task[] = []): readonly Task[] {
   const ran = new Map(before.flatMap(({ id, startedAt }) => (startedAt === null ? [] : [[id, startedAt]])))
   if (ran.size === 0) return tasks
@@ -123,7 +124,7 @@ function withoutTasks(picture: Picture, gone: readonly string[]): Picture {
   return { ...next, tasksOf: without(picture.tasksOf), exitsOf: without(picture.exitsOf) }
 }
 
-/** There may be a hundred thousand, of which only those of these services are looked at. */
+/** Deletes by id instead of filtering, because there may be 100,000 tasks. */
 function withoutThose(
   tasks: ClusterState['tasks'],
   services: Iterable<string>,
@@ -134,7 +135,7 @@ function withoutThose(
   return left
 }
 
-/** Before its tasks are read, what the engine counts stands. */
+/** Docker's counts apply until the service's tasks are loaded. */
 function explain(picture: Picture, service: Service, now: number): Service {
   const tasks = picture.tasksOf.get(service.id)
   if (tasks === undefined) return service

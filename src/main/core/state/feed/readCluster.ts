@@ -1,5 +1,5 @@
-// The first reading of a connection, and again after each reconnect, for events cannot be replayed far enough. In a large swarm all
-// tasks take seconds: they are read only where somebody needs them, and what is known without them is given before.
+// The full sync. It also runs after each reconnect, because Docker cannot replay events far enough back.
+// Loading all tasks of a large swarm takes seconds, so that happens only on demand and after a preview.
 import type { Service } from '../../../../shared/model/service.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import type { Engine } from '../../docker/engine.ts'
@@ -17,33 +17,33 @@ import { withNetworks, withNodes, withServices, withTasks, type Picture } from '
 
 export interface FullReading {
   readonly picture: Picture
-  /** By service id, what tells whether it changed since. */
+  /** Fingerprints for change detection, by service id. */
   readonly marks: ReadonlyMap<string, string>
 }
 
 export interface ReadingParts {
   readonly link: ClusterState['link']
-  /** What is remembered of that swarm. */
+  /** The recorded task exits of a swarm. */
   readonly exitsOf: (swarmId: string) => Picture['exitsOf']
-  /** Given the picture before most tasks are read, where these take long. Not `synced`. */
+  /** Receives an early snapshot, not marked `synced`, if the tasks are slow to load. */
   readonly preview: (picture: Picture) => void
   readonly needsAll: () => boolean
 }
 
-/** So long a preview waits for the tasks; milliseconds. */
+/** A preview is published if the tasks take longer than this. */
 const tasksLate = 500
-/** Up to so many, tasks are asked for at once, which saves a round trip; with more they would hold up the services. */
+/** Small swarms request tasks up front to save a round trip. In larger ones, that would delay the services. */
 const fewNodes = 50
-/** So many are sure to be late. */
+/** Loading this many tasks is always slow. */
 const manyTasks = 20_000
-/** With more than this part of the services to read, a partial picture saves too little. */
+/** If a larger share of the services needs its tasks loaded, a partial snapshot saves too little. */
 const mostUnsettled = 1 / 4
-/** Services whose tasks are looked at in one go, so that nobody else waits long. */
+/** Tasks are processed in chunks to avoid blocking the event loop. */
 const portion = 500
 
 /**
  * GET /info, /swarm, /nodes, /services?status=true, /networks, /tasks.
- * @throws AppError `swarm.*` where there is no cluster to read
+ * @throws AppError `swarm.*` if there is no cluster to read
  */
 export async function readCluster(
   engine: Engine,
@@ -52,7 +52,7 @@ export async function readCluster(
 ): Promise<FullReading> {
   const info = await askedAnew((each) => clusterInfo(engine, each), signal)
   const early = info.nodes <= fewNodes ? askAllTasks(engine, signal) : null
-  // Whoever waits for the others first hears of its failure afterwards.
+  // Prevents an unhandled rejection until the promise is awaited below.
   early?.catch(() => {})
   const [nodes, { services, marks }, networks] = await Promise.all([
     listNodes(engine, signal),
@@ -86,7 +86,7 @@ export async function readCluster(
   return { picture: await inPortions(withAll(base, await reading, now)), marks }
 }
 
-/** The tasks of those services of which the engine's counts do not tell enough; null where these are too many. */
+/** Loads the tasks of services for which Docker's counts are not enough. Null if there are too many. */
 async function readDoubtful(
   engine: Engine,
   { state: { services, nodes }, exitsOf }: Picture,
@@ -113,7 +113,7 @@ function* withAll(base: Picture, tasksOf: Picture['tasksOf'], now: number): Work
   return { ...picture, state: { ...picture.state, synced: true } }
 }
 
-/** The picture with what each part says of its own services. */
+/** Each chunk contributes only its own services. */
 function joined(base: Picture, parts: readonly Picture[]): Picture {
   const services = new Map(base.state.services)
   const taskStates = new Map(base.state.taskStates)

@@ -1,23 +1,24 @@
-// Whose tasks to read next. Swarm tells nothing of tasks, and reading them all on a timer would load the managers: so
-// those of services that changed, are unsettled or on screen, and one settled service a turn so that none stays stale.
+// Decides which services need their tasks polled. Swarm emits no task events, and polling all tasks would
+// overload the managers. So each poll covers the changed, unstable and watched services, plus one stable
+// service in rotation.
 import type { Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
 import { remembered } from '../../../../shared/util/remembered.ts'
 import { mostInBatches } from '../read/tasksOf.ts'
 
-/** A service that just changed is read each turn for so long; milliseconds. */
+/** After a change, a service is included in every poll for this long. */
 const closely = 5_000
-/** The longest wait between two readings of an unsettled service where nothing moves; milliseconds. */
+/** The longest poll interval for an unstable service whose tasks are not changing. */
 const patient = 4_000
-/** Services a turn beside the settled one, so that even a cluster in trouble is never read whole at once. */
+/** Excludes the one stable service. Keeps an unhealthy cluster from being read all at once. */
 const atMost = mostInBatches - 1
 
 interface Entry {
   readAt: number
-  /** Readings in a row that brought nothing new. */
+  /** Consecutive polls without a change. */
   quiet: number
   closelyUntil: number
-  /** Touched and not read since: there may be more of those than the turns of that while can take. */
+  /** Changed and not polled since. With many changes, this can outlast the fast-polling period. */
   isOwed: boolean
 }
 
@@ -25,7 +26,7 @@ export class TaskAgenda {
   readonly #entries = new Map<string, Entry>()
   readonly #held = new Map<string, number>()
 
-  /** Something about the service changed: read it now and closely for a while. Times in milliseconds. */
+  /** Marks a service as changed: it is polled now, and frequently for a while. Times are in milliseconds. */
   touch(id: string, now: number): void {
     const entry = this.#entry(id)
     entry.quiet = 0
@@ -34,7 +35,7 @@ export class TaskAgenda {
     entry.readAt = Math.min(entry.readAt, now - closely)
   }
 
-  /** On screen: read each turn until released as often as held. */
+  /** Includes a watched service in every poll. Each call needs a matching `release`. */
   hold(id: string): void {
     this.#held.set(id, (this.#held.get(id) ?? 0) + 1)
   }
@@ -45,7 +46,7 @@ export class TaskAgenda {
     else this.#held.delete(id)
   }
 
-  /** A reading is done. @param changed whether it brought anything new */
+  /** Records a finished poll. */
   done(id: string, now: number, changed: boolean): void {
     const entry = this.#entry(id)
     entry.readAt = now
@@ -57,7 +58,7 @@ export class TaskAgenda {
     this.#entries.delete(id)
   }
 
-  /** The ids to read now: the longest unread first, one settled service among them. */
+  /** The service ids to poll now, least recently polled first, plus one stable service. */
   next(
     services: ReadonlyMap<string, Service>,
     tasksOf: (id: string) => readonly Task[] | undefined,
@@ -79,7 +80,7 @@ export class TaskAgenda {
     return settled === null ? ids : [...ids, settled.id]
   }
 
-  /** Whether anything asks for quick turns. */
+  /** Whether any service needs fast polling. */
   isBusy(now: number): boolean {
     if (this.#held.size > 0) return true
     for (const entry of this.#entries.values()) if (entry.closelyUntil > now) return true
@@ -95,7 +96,7 @@ export class TaskAgenda {
   }
 }
 
-/** Whether its tasks may change without a word from the engine. @param tasks undefined where they were not read */
+/** Whether the service's tasks may change without a Docker event. @param tasks undefined if not loaded */
 export const isUnsettled = remembered((service: Service, tasks: readonly Task[] | undefined): boolean => {
   if (['updating', 'rollingBack', 'degraded', 'starting', 'crashLooping'].includes(service.health))
     return true

@@ -1,5 +1,5 @@
-// What lost packets between nodes mean for the cluster, in words. Ways that share an end are one finding: a closed port of one node
-// would otherwise be as many as there are other nodes.
+// Health findings about packet loss between nodes. Routes that share a node are grouped, so that one blocked
+// port does not produce a finding for every other node.
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import type { BrokenWay } from '../../../../shared/model/networkTest.ts'
 import { cutOffServices } from '../../../../shared/network/cutOffServices.ts'
@@ -15,7 +15,7 @@ export function brokenWaysInWords({
   services,
   tasks,
 }: Pick<ClusterState, 'brokenWays' | 'nodes' | 'services' | 'tasks'>): Words[] {
-  // What a node that is down does not answer is no news.
+  // Packet loss is expected if a node is down.
   const ways = brokenWays.filter(({ from, to }) => [from, to].every((id) => nodes.get(id)?.state === 'ready'))
   const count = (key: (way: BrokenWay) => string) => Map.groupBy(ways, (way) => `${way.label} ${key(way)}`)
   const [into, outOf] = [count(({ to }) => to), count(({ from }) => from)]
@@ -50,13 +50,13 @@ export function brokenWaysInWords({
       {
         kind: 'networkBroken',
         text: isSender
-          ? `${nameOf(id)} does not reach ${named} on ${what}`
-          : `${nameOf(id)} gets nothing from ${named} on ${what}`,
+          ? `${nameOf(id)} cannot reach ${named} on ${what}`
+          : `${nameOf(id)} gets no packets from ${named} on ${what}`,
         because: `${cause.replace(/\.$/, '')}${breaks}`,
         evidence: first.rule === '' ? null : first.rule,
         remedy:
           remedy === undefined
-            ? `Open ${what} between these nodes. Nodes, Network test shows what was tried.`
+            ? `Open ${what} between these nodes. See Nodes ▸ Network test for details.`
             : `${remedy.label}: ${remedy.commands.join('; ')}`,
         action: null,
         link: { kind: 'node', id, name: nameOf(id) },

@@ -1,4 +1,4 @@
-// A service that runs once and is done: the engine goes on saying that it runs 0 of 1.
+// Docker keeps reporting 0 of 1 replicas for a run-once service that has finished.
 import { describe, expect, it } from 'vitest'
 import { withServices, withTasks } from '../feed/picture.ts'
 import { clusterHealth } from './health.ts'
@@ -9,10 +9,10 @@ const at = (second: number) => ({ createdAt: `2026-01-31T10:00:0${second}Z` })
 const failed = sampleTask({ id: 'first', state: 'failed', desiredState: 'shutdown', ...at(1) })
 const done = sampleTask({ id: 'second', state: 'complete', desiredState: 'shutdown', ...at(2) })
 
-/** A minute later nothing counts as starting any more. */
+/** A minute later, so that nothing still counts as starting. */
 const now = Date.parse('2026-01-31T10:01:00Z')
 
-/** The cluster as it is shown once the tasks are read, twice. */
+/** The state after the tasks have been polled twice. */
 function shown(service: typeof migrate, tasks: readonly (typeof done)[]) {
   const empty = {
     state: sampleState({ nodes: [sampleManager('m1', true, true)] }),
@@ -30,27 +30,27 @@ function shown(service: typeof migrate, tasks: readonly (typeof done)[]) {
 }
 
 describe('a service that runs once', () => {
-  it('is complete and in good health once its task ended well, also where one failed before', () => {
+  it('is complete and healthy once its task has completed, even after an earlier failure', () => {
     const { service, tasks, health } = shown(migrate, [done, failed])
     expect(service).toMatchObject({ health: 'complete', desired: 0, completed: 1, reason: null })
     expect(tasks).toEqual([])
     expect(health).toMatchObject({ overall: 'healthy', reasons: [], ongoing: [] })
   })
 
-  it('is down where its last task failed', () => {
+  it('is down if its last task failed', () => {
     const { service, health } = shown(migrate, [{ ...failed, ...at(3) }, done])
     expect(service).toMatchObject({ health: 'degraded', desired: 1 })
     expect(health.overall).toBe('critical')
   })
 
-  it('is complete although the engine paused its update at the early end, but for tasks of before', () => {
+  it('is complete even if the early exit paused its update, unless the task predates the update', () => {
     const update = { state: 'paused', message: '', completedAt: null } as const
     const paused = (startedAt: string) => ({ ...migrate, update: { ...update, startedAt } })
     expect(shown(paused(at(1).createdAt), [done]).service?.health).toBe('complete')
     expect(shown(paused(at(3).createdAt), [done]).service?.health).toBe('paused')
   })
 
-  it('is another than one that is always started again, which is down between two tasks', () => {
+  it('is down between two tasks if its restart condition is `any`', () => {
     expect(shown({ ...migrate, restart: 'any' }, [done]).health.overall).toBe('critical')
   })
 })

@@ -1,10 +1,10 @@
-// A service that runs once, as a migration does: a place whose task ended well is as asked, and the engine starts none there
-// again, but goes on counting it as missing.
+// For services that run once, such as migrations. Docker does not restart a slot whose task completed, but
+// still counts it as a missing replica.
 import { isJob, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
 import { placeOf } from '../taskOrder.ts'
 
-/** The newest task of each place that is done. None for jobs: the engine counts those itself. */
+/** The newest task of each slot, if it completed. Empty for jobs, because Docker counts their completions. */
 export function endedWell(service: Pick<Service, 'mode' | 'restart'>, tasks: readonly Task[]): Task[] {
   if (service.restart === 'any' || isJob(service)) return []
   const newest = new Map<string, Task>()

@@ -1,23 +1,23 @@
-// Why a task failed or was rejected, in plain words: the engine's errors come from many corners, each with texts of its own.
+// Translates the many different Docker errors for failed or rejected tasks into plain language.
 import type { PublishedPort } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
 import { mountFailure, mountRemedy } from './mountInWords.ts'
 import { withoutDigest } from '../../../../shared/text/words.ts'
 
 export interface FailureFacts {
-  /** The host name of the node it failed on, where known. */
+  /** The hostname of the task's node, if known. */
   readonly node: string | null
   readonly ports: readonly PublishedPort[]
 }
 
-/** A task that ended sooner than this after its creation never did its work; milliseconds. */
+/** A task that exits this soon after its creation counts as failing at startup. */
 const rightAfterStart = 15_000
 
-/** One clause with a capital and without a full stop. @param task one that ended without being told to */
+/** Returns one capitalized clause without a period. @param task a task that exited unexpectedly */
 export function failureInWords(task: Task, { node, ports }: FailureFacts): string {
   const error = task.error ?? ''
   const on = node === null ? '' : ` on ${node}`
-  if (/unhealthy container/i.test(error)) return 'Its health check fails, so the engine stops it'
+  if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops it'
   if (isPullFailure(error)) return `The image cannot be pulled: ${withoutDigest(task.image)}`
 
   const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
@@ -33,17 +33,16 @@ export function failureInWords(task: Task, { node, ports }: FailureFacts): strin
   if (/port is already allocated|address already in use|failed to bind host port/i.test(error)) {
     const number = /:(\d{1,5})(?:\b|$)/.exec(error)?.[1]
     const known = ports.some((port) => String(port.published) === number)
-    return known ? `Port ${number} is taken${on}` : `A port it publishes is taken${on}`
+    return known ? `Port ${number} is already in use${on}` : `A published port is already in use${on}`
   }
   if (/executable file not found|exec: .*no such file|exec format error/i.test(error)) {
     const command = /exec: \\?"([^"\\]+)\\?"/.exec(error)?.[1]
-    if (/exec format error/i.test(error))
-      return `Its program is built for another processor than the node’s${on}`
+    if (/exec format error/i.test(error)) return `Its executable is built for the wrong CPU architecture${on}`
     return command === undefined
       ? 'Its command is not in the image'
       : `Its command ${command} is not in the image`
   }
-  if (/permission denied/i.test(error) && /exec/i.test(error)) return 'Its command may not be executed'
+  if (/permission denied/i.test(error) && /exec/i.test(error)) return 'Its command is not executable'
   if (/network .*(?:not found|could not|no available)/i.test(error)) return `Its network is not ready${on}`
   if (/(?:secret|config) .*not found|invalid .*(?:secret|config) reference/i.test(error)) {
     return 'A secret or config it uses is missing'
@@ -51,12 +50,12 @@ export function failureInWords(task: Task, { node, ports }: FailureFacts): strin
   if (/no space left on device/i.test(error)) return `The disk is full${on}`
   const refused = startRefused(error)
   if (refused !== null) return refused
-  // Only what the engine or the kernel says: exit code 137 alone has other causes, too.
+  // Rely on the message from Docker or the kernel, because exit code 137 also has other causes.
   if (/cannot allocate memory|out of memory|\bOOM(?:Killed)?\b/i.test(error)) return `Out of memory${on}`
   return exitInWords(task, error, on)
 }
 
-/** Why the engine could not start the container, from texts that end in the cause; null where it is about something else. */
+/** Extracts the cause from a container start error. Null for any other error. */
 function startRefused(error: string): string | null {
   const user = /unable to find (user|group) ([^\s:]+)/i.exec(error)
   if (user !== null) return `The image has no ${user[1]?.toLowerCase()} ${user[2]}`
@@ -79,7 +78,7 @@ function startRefused(error: string): string | null {
   return `The container cannot start: ${cause}`
 }
 
-/** What ended a process, by the exit codes that every shell and runtime shares. */
+/** Conventional exit codes, common to all shells and runtimes. */
 const exitCauses: Readonly<Record<string, string>> = {
   126: 'the command cannot be executed',
   127: 'command not found',
@@ -88,11 +87,11 @@ const exitCauses: Readonly<Record<string, string>> = {
   137: 'killed',
   139: 'segmentation fault',
   143: 'terminated',
-  // Also what the engine says of a container that it finds dead when it starts.
+  // Docker also reports this code for a container that it finds dead at startup.
   255: 'or its node restarted',
 }
 
-/** As in `exit 137 (killed)`; null where it did not exit by itself. */
+/** As in `exit 137 (killed)`. Null if the task has no exit code. */
 export function exitOf(task: Pick<Task, 'error' | 'exitCode'>): string | null {
   const code =
     /non-zero exit \((\d+)\)/.exec(task.error ?? '')?.[1] ??
@@ -105,28 +104,28 @@ export function exitOf(task: Pick<Task, 'error' | 'exitCode'>): string | null {
 function exitInWords(task: Task, error: string, on: string): string {
   const soon = Date.parse(task.since) - Date.parse(task.createdAt) < rightAfterStart
   const exit = exitOf(task)
-  if (task.state === 'complete') return 'Its command ends by itself (exit code 0)'
+  if (task.state === 'complete') return 'Its command exits on its own (exit code 0)'
   if (exit !== null && exit !== 'exit 0' && task.state === 'failed') {
     return `Exits with code ${exit.slice('exit '.length)}${soon ? ' right after start' : ''}`
   }
   if (error !== '') return `It cannot run${on}: ${error}`
-  return task.state === 'rejected' ? `The engine refuses to start it${on}` : `It fails${on}`
+  return task.state === 'rejected' ? `The task is rejected${on}` : `It fails${on}`
 }
 
 /** What to do about a failure, in one or two sentences. */
 export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): string {
   const error = task.error ?? ''
   if (task.phase === 'complete') {
-    return 'Give it a command that keeps running. If it is to run only once, create a job, or set its restart condition to on-failure.'
+    return 'Give it a command that keeps running. If it should run only once, create a job, or set its restart condition to on-failure.'
   }
   if (/unhealthy container/i.test(error)) {
-    return 'Run its health check in the container to see what it answers, or give it a longer start period.'
+    return 'Run the health check in the container to see its output, or set a longer start period.'
   }
   if (isPullFailure(error)) {
-    return 'Check the name and tag of the image, and that the nodes may pull it: a private registry needs a login.'
+    return 'Check the image name and tag, and that the nodes can pull the image. A private registry needs credentials.'
   }
   if (/port is already allocated|address already in use|failed to bind host port/i.test(error)) {
-    return 'Publish another port, or stop what uses this one.'
+    return 'Publish a different port, or stop the process that uses this port.'
   }
   if (/bind source path does not exist/i.test(error)) {
     return 'Create the folder on every node that may run it, or use a volume.'
@@ -136,9 +135,9 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
     return 'The image needs processor features that this node lacks. MongoDB needs AVX or ARMv8.2. Use another node, or give the virtual machine the host’s processor type.'
   }
   if (/non-zero exit \(137\)/.test(error)) {
-    return 'It may have used more memory than its limit or its node has. Its last log lines may say more.'
+    return 'It may have exceeded its memory limit or the memory of its node. Check its last log lines.'
   }
-  if (/non-zero exit|^$/.test(error)) return 'Its last log lines say why it ended.'
+  if (/non-zero exit|^$/.test(error)) return 'Check its last log lines to see why it exited.'
   return mountRemedy(error) ?? 'Correct this setting and update the service.'
 }
 

@@ -1,4 +1,3 @@
-// A cluster that nobody reaches stands still in every list, however often it is tried.
 import { expect, test } from 'vitest'
 import type { LinkState } from '../../../../shared/model/connection.ts'
 import { steadyLink } from './glance.ts'
@@ -13,12 +12,12 @@ const failed = (since: string, nextTryAt: string | null = since): LinkState => (
 })
 const connecting: LinkState = { state: 'connecting', since: '2', step: 'Asks' }
 
-test('attempts that fail are one outage', () => {
+test('failed retries are shown as one outage', () => {
   expect(steadyLink(connecting, failed('1'))).toEqual(failed('1'))
   expect(steadyLink(failed('3'), failed('1'))).toEqual({ ...failed('1'), nextTryAt: '3' })
 })
 
-test('an attempt that the user asks for after it had given up shows', () => {
+test('a manual retry after a permanent failure is shown', () => {
   expect(steadyLink(connecting, failed('1', null))).toEqual(connecting)
   expect(steadyLink({ state: 'idle' }, failed('1'))).toEqual({ state: 'idle' })
 })

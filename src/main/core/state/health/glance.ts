@@ -1,4 +1,4 @@
-// A cluster at a glance, for cards and badges: one word, one line, a few figures.
+// Summarizes a cluster for cards and badges: overall health, one line of text and a few counts.
 import type { ConnectionGlance } from '../../../../shared/model/cluster.ts'
 import type { LinkState } from '../../../../shared/model/connection.ts'
 import type { TaskPhase } from '../../../../shared/model/task.ts'
@@ -7,13 +7,12 @@ import { clusterHealth } from './health.ts'
 import { remembered } from '../../../../shared/util/remembered.ts'
 import { clusterStatistics } from '../statistics.ts'
 
-/** So many findings fit on one line; the rest is counted. */
+/** Further findings are only counted, to keep the summary on one line. */
 const shown = 2
 
-/** What the live picture tells; the book of alerts and the figures add the rest. */
+/** The fields that come from the cluster state. The alert store and the metrics supply the rest. */
 export type LiveGlance = Omit<ConnectionGlance, 'since' | 'fullestDisk'>
 
-/** @param connectionId whose glance it is */
 export function glance(connectionId: string, state: ClusterState): LiveGlance {
   const base = { connectionId, link: state.link, problem: state.problem, asOf: state.asOf }
   if (!state.synced) return { ...base, overall: null, summary: null, worst: null, figures: null }
@@ -41,8 +40,8 @@ export function glance(connectionId: string, state: ClusterState): LiveGlance {
 }
 
 /**
- * A link that fails again and again is one outage: the attempts between do not show, and do not begin it anew.
- * @param before what was shown last
+ * Shows repeated connection failures as one outage: retries are hidden and do not reset its start time.
+ * @param before the state that was shown last
  */
 export function steadyLink(link: LinkState, before: LinkState | null): LinkState {
   if (before?.state !== 'failed' || before.nextTryAt === null) return link

@@ -1,4 +1,3 @@
-// Health is judged from the picture alone, so each case is a small picture.
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -21,7 +20,7 @@ const updating = {
 } as const
 
 describe('the health of a cluster', () => {
-  it('is healthy where all runs as asked, services scaled to 0 and complete jobs included', () => {
+  it('is healthy if all services are in their desired state, including stopped services and completed jobs', () => {
     const health = clusterHealth(
       sampleState({
         nodes: [sampleManager('m1', true, true), sampleNode({ id: 'w1' })],
@@ -46,36 +45,36 @@ describe('the health of a cluster', () => {
     })
   })
 
-  it('is critical once fewer managers answer than a majority', () => {
+  it('is critical if less than a majority of the managers is reachable', () => {
     const managers = [sampleManager('m1', true, true), sampleManager('m2', false), sampleManager('m3', false)]
     const health = clusterHealth(sampleState({ nodes: managers }))
     expect(health.overall).toBe('critical')
     expect(health.reasons[0]).toMatchObject({
       kind: 'quorumLost',
-      text: '1 of 3 managers answers and 2 are needed',
+      text: '1 of 3 managers is reachable and 2 are needed',
     })
   })
 
-  it('is critical where the manager itself says that there is no quorum, whatever was read before', () => {
+  it('is critical if the manager reports no quorum, regardless of the last known nodes', () => {
     const problem = new AppError('swarm.noQuorum', 'no leader').toData()
     const state = { ...sampleState({ nodes: [sampleManager('m1')] }), problem }
     expect(kinds(clusterHealth(state).reasons)).toEqual(['quorumLost'])
   })
 
-  it('says where no further manager may fail, and first which one is out of reach', () => {
+  it('reports an unreachable manager first, then the risk to the quorum', () => {
     const managers = [sampleManager('m1', true, true), sampleManager('m2'), sampleManager('m3', false)]
     const health = clusterHealth(sampleState({ nodes: managers }))
     expect(kinds(health.reasons)).toEqual(['managerUnreachable', 'quorumTight'])
     expect(health.reasons[0]).toMatchObject({ link: { kind: 'node', id: 'm3' } })
   })
 
-  it('does not call two healthy managers tight', () => {
+  it('does not report a quorum risk for two healthy managers', () => {
     expect(clusterHealth(sampleState({ nodes: [sampleManager('m1'), sampleManager('m2')] })).overall).toBe(
       'healthy',
     )
   })
 
-  it('is critical where a node is down, and says why', () => {
+  it('is critical if a node is down, and gives the reason', () => {
     const down = sampleNode({ id: 'w1', state: 'down', message: 'heartbeat failure' })
     expect(clusterHealth(sampleState({ nodes: [sampleManager('m1'), down] }))).toMatchObject({
       overall: 'critical',
@@ -83,7 +82,7 @@ describe('the health of a cluster', () => {
     })
   })
 
-  it('names the old entry of a machine that joined again, with its removal, and calls that no outage', () => {
+  it('offers to remove the old entry of a rejoined node, and stays healthy', () => {
     const machine = { hostname: 'node3', address: '10.0.0.3' }
     const old = sampleNode({ ...machine, id: 'old', state: 'down', createdAt: '2026-01-01T00:00:00Z' })
     const again = sampleNode({ ...machine, id: 'new', createdAt: '2026-01-02T00:00:00Z' })
@@ -95,7 +94,7 @@ describe('the health of a cluster', () => {
       ongoing: [
         {
           kind: 'nodeLeft',
-          text: 'node3 joined again; remove its old entry',
+          text: 'node3 rejoined; remove its old entry',
           action: { action: { kind: 'node.remove', node: 'old' } },
         },
       ],
@@ -104,7 +103,7 @@ describe('the health of a cluster', () => {
     expect(kinds(health([old, namesake]).reasons)).toEqual(['nodeDown'])
   })
 
-  it('says where a service began without its data, and where that is', () => {
+  it('reports a service that started without its data, and the node that has the data', () => {
     const nodes = [sampleManager('m1'), sampleNode({ id: 'w1', hostname: 'node3', state: 'down' })]
     const service = sampleService({
       name: 'db',
@@ -115,13 +114,13 @@ describe('the health of a cluster', () => {
       { kind: 'nodeDown' },
       {
         kind: 'dataLeft',
-        text: 'db began elsewhere with an empty volume',
+        text: 'db started on another node with an empty volume',
         because: 'its data is on node3',
       },
     ])
   })
 
-  it('takes drained and paused nodes as done on purpose', () => {
+  it('treats drained and paused nodes as intentional', () => {
     const nodes = [
       sampleManager('m1'),
       sampleNode({ id: 'w1', availability: 'drain' }),
@@ -132,7 +131,7 @@ describe('the health of a cluster', () => {
     expect(kinds(health.ongoing)).toEqual(['nodeDraining', 'nodePaused'])
   })
 
-  it('is degraded where a service runs fewer than asked', () => {
+  it('is degraded if a service is missing replicas', () => {
     const reason = { plain: 'No node has port 80 free', engine: 'no suitable node' }
     const service = sampleService({ running: 2, desired: 3, reason })
     expect(clusterHealth(sampleState({ services: [service] }))).toMatchObject({
@@ -143,7 +142,7 @@ describe('the health of a cluster', () => {
     })
   })
 
-  it('is critical where a service that should run has nothing running, and puts that first', () => {
+  it('is critical if a service has no running replicas, and lists it first', () => {
     const services = [
       sampleService({ running: 1, desired: 2 }),
       sampleService({ name: 'db', running: 0, desired: 1 }),
@@ -156,14 +155,14 @@ describe('the health of a cluster', () => {
     ])
   })
 
-  it('takes a service that is within its time to start as going on', () => {
+  it('treats a service within its startup grace period as in progress', () => {
     const service = sampleService({ running: 0, desired: 1, overdue: 0 })
     const health = clusterHealth(sampleState({ services: [service] }))
     expect(health.overall).toBe('healthy')
     expect(health.ongoing[0]?.text).toBe('web is starting 1 of 1 replica')
   })
 
-  it('takes a crash loop of one replica as seriously as the list of services does', () => {
+  it('treats a crash loop of one replica as critical, as the service list does', () => {
     const crashLoop = { restarts: 12, atLeast: false, since: '2026-01-31T09:38:00Z', replicas: 1 }
     const loop = sampleService({ id: 'loop', running: 2, desired: 3, crashLoop, health: 'crashLooping' })
     const gap = sampleService({ id: 'gap', running: 2, desired: 3, overdue: 1, health: 'degraded' })
@@ -174,7 +173,7 @@ describe('the health of a cluster', () => {
     ])
   })
 
-  it('says the same of a crash loop whether a task runs just now or not', () => {
+  it('reports a crash loop whether or not a task is currently running', () => {
     const crashLoop = { restarts: 12, atLeast: false, since: '2026-01-31T09:38:00Z', replicas: 1 }
     for (const running of [0, 1]) {
       const service = sampleService({ running, desired: 1, crashLoop })
@@ -185,7 +184,7 @@ describe('the health of a cluster', () => {
     }
   })
 
-  it('takes an update as going on, but one that left nothing running as critical', () => {
+  it('treats an update as in progress, or as critical if no replica is running', () => {
     const going = sampleService({ running: 2, desired: 3, overdue: 0, update: updating })
     const health = clusterHealth(sampleState({ services: [going] }))
     expect(health).toMatchObject({ overall: 'healthy', ongoing: [{ kind: 'serviceUpdating' }] })
@@ -193,7 +192,7 @@ describe('the health of a cluster', () => {
     expect(clusterHealth(sampleState({ services: [failing] })).overall).toBe('critical')
   })
 
-  it('is degraded by a paused update even where all replicas run', () => {
+  it('is degraded by a paused update even if all replicas are running', () => {
     const service = sampleService({ update: { ...updating, state: 'paused', message: 'update paused' } })
     expect(clusterHealth(sampleState({ services: [service] }))).toMatchObject({
       overall: 'degraded',
@@ -201,12 +200,12 @@ describe('the health of a cluster', () => {
     })
   })
 
-  it('takes a rollback under way as going on', () => {
+  it('treats a running rollback as in progress', () => {
     const service = sampleService({ update: { ...updating, state: 'rollback_started' } })
     expect(kinds(clusterHealth(sampleState({ services: [service] })).ongoing)).toEqual(['rolledBack'])
   })
 
-  it('never calls a job critical', () => {
+  it('never reports a job as critical', () => {
     const job = sampleService({
       name: 'job',
       running: 0,
@@ -217,13 +216,13 @@ describe('the health of a cluster', () => {
     expect(clusterHealth(sampleState({ services: [job], tasks })).overall).toBe('degraded')
   })
 
-  it('names what stands for services of several stacks in one network, and stays healthy', () => {
+  it('reports an alias that several stacks share in one network, and stays healthy', () => {
     const named = (stack: string, alias: string) =>
       sampleService({ id: stack, name: `${stack}_${alias}`, stack, aliases: { common: [alias] } })
     const health = clusterHealth(sampleState({ services: [named('blue', 'db'), named('green', 'db')] }))
     expect(health).toMatchObject({
       overall: 'healthy',
-      ongoing: [{ kind: 'namesShared', because: 'db is blue_db and green_db: requests reach either' }],
+      ongoing: [{ kind: 'namesShared', because: 'requests to db may reach blue_db or green_db' }],
     })
     const apart = sampleState({ services: [named('blue', 'db'), named('green', 'cache')] })
     expect(clusterHealth(apart).ongoing).toEqual([])
@@ -257,7 +256,7 @@ describe('the text of a finding', () => {
     })
   })
 
-  it('tells a failed job from a stalled job', () => {
+  it('distinguishes a failed job from a stalled job', () => {
     const job = { mode: { kind: 'global-job' }, running: 0, health: 'degraded' } as const
     const reason = { plain: 'Exits with code 1', engine: null }
     expect(findingOf({ ...job, reason: { ...reason, final: true } })?.text).toMatch(/failed$/)

@@ -1,5 +1,5 @@
-// What there is to say about a cluster: findings computed from the live picture alone. Overview, Services, Why?, REST, Prometheus
-// and notifications all show these. Each judge looks at one kind of thing.
+// Computes health findings from the cluster state alone. The Overview and Services pages, "Why?", REST,
+// Prometheus and notifications all use them.
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { ClusterHealth, HealthReason } from '../../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -13,12 +13,11 @@ import { meshCause, meshRemedy, withoutMesh } from './routingMesh.ts'
 import { shareFindings } from './shareFindings.ts'
 import { daysLeft, strainInWords, type Strain } from './strain.ts'
 
-/** `ongoing`: on purpose, or within its time; it lowers no cluster's health. */
+/** `ongoing`: intentional or still within its grace period. It does not affect the overall health. */
 interface Finding extends Omit<HealthReason, 'severity'> {
   readonly severity: HealthReason['severity'] | 'ongoing'
 }
 
-/** What a finding says beyond the necessary. */
 type Said = Pick<Finding, 'severity' | 'kind' | 'text'> & Partial<Finding>
 const finding = (said: Said): Finding => ({
   because: null,
@@ -29,10 +28,10 @@ const finding = (said: Said): Finding => ({
   ...said,
 })
 
-/** A picture never changes, and many ask: changes, glances, alerts. */
+/** Snapshots are immutable, so health is computed once per snapshot. */
 const judged = new WeakMap<ClusterState, ClusterHealth>()
 
-/** Computed from the live picture alone, once; critical reasons first. */
+/** Critical reasons come first. */
 export function clusterHealth(state: ClusterState): ClusterHealth {
   const known = judged.get(state)
   if (known !== undefined) return known
@@ -92,7 +91,7 @@ function quorumOf(state: ClusterState): ClusterHealth['quorum'] {
 }
 
 function judgeQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], lost: boolean): Finding[] {
-  const count = `${reachable} of ${managers} managers ${reachable === 1 ? 'answers' : 'answer'} and ${needed} are needed`
+  const count = `${reachable} of ${managers} managers ${reachable === 1 ? 'is' : 'are'} reachable and ${needed} are needed`
   if (lost || reachable < needed) {
     return [
       finding({
@@ -100,7 +99,7 @@ function judgeQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], l
         kind: 'quorumLost',
         text: managers === 0 || reachable >= needed ? 'the managers cannot agree on a leader' : count,
         remedy:
-          'Start the managers that are down. Running tasks go on, but nothing can be changed or restarted until a majority answers.',
+          'Start the managers that are down. Tasks keep running, but nothing can be changed or restarted until a majority of the managers is reachable.',
       }),
     ]
   }
@@ -109,7 +108,7 @@ function judgeQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], l
     finding({
       severity: 'degraded',
       kind: 'quorumTight',
-      text: 'no further manager may fail',
+      text: 'one more manager failure would break the quorum',
       because: count,
       remedy: 'Bring the missing managers back, or promote a worker and demote the missing one.',
     }),
@@ -125,7 +124,7 @@ function judgeAddress({ goneAddress, info }: ClusterState): Finding[] {
       severity: 'degraded',
       kind: 'addressGone',
       text: `${name} still advertises the old address ${old}, which it no longer has`,
-      remedy: `The other nodes look for it there. Give ${name} that address again, or renew it to ${now}: ${renew}. After a renewal the other nodes leave the swarm and join again.`,
+      remedy: `The other nodes still use that address. Assign it to ${name} again, or change the advertised address to ${now}: ${renew}. After that change, the other nodes must leave the swarm and rejoin.`,
       link: info === null ? null : { kind: 'node', id: info.nodeId, name },
     }),
   ]
@@ -138,7 +137,7 @@ function judgeStrains(state: ClusterState): Finding[] {
   })
 }
 
-/** A note: nothing is broken yet. */
+/** Informational, because nothing is broken yet. */
 function judgeBackups({ backups, services }: ClusterState): Finding[] {
   const names = [...(backups ?? [])].flatMap(([id, at]) =>
     at === null ? (services.get(id)?.name ?? []) : [],
@@ -155,9 +154,9 @@ function judgeBackups({ backups, services }: ClusterState): Finding[] {
     finding({
       severity: 'ongoing',
       kind: 'notBackedUp',
-      text: `data of ${who} has no backup`,
+      text: `the data of ${who} has no backup`,
       remedy:
-        'Back it up under Storage ▸ Backups. To leave it out, give the service the label swarmdeck.backup=false.',
+        'Back it up under Storage ▸ Backups. To exclude it, give the service the label swarmdeck.backup=false.',
     }),
   ]
 }
@@ -165,7 +164,7 @@ function judgeBackups({ backups, services }: ClusterState): Finding[] {
 const dayMs = 86_400_000
 const certificateDays = 14
 
-/** Of a TLS connection: nobody renews it by itself. */
+/** The certificates of a TLS connection are not renewed automatically. */
 function judgeCertificate({ link, asOf }: ClusterState): Finding[] {
   if (link.state !== 'connected' || link.certificateUntil === undefined || asOf === null) return []
   const days = Math.floor((Date.parse(link.certificateUntil) - Date.parse(asOf)) / dayMs)
@@ -176,12 +175,12 @@ function judgeCertificate({ link, asOf }: ClusterState): Finding[] {
       kind: 'certificateEnds',
       text: `the TLS certificate of this connection ${daysLeft(days)}`,
       remedy:
-        'Issue new certificates for the engine and for this connection. Without them, Swarmdeck cannot connect.',
+        'Issue new certificates for Docker and for this connection. Without them, Swarmdeck cannot connect.',
     }),
   ]
 }
 
-/** Seconds; what is judged here goes by the cluster's time all the same. */
+/** Skew affects only displayed times. Health is evaluated with the cluster's clock. */
 const clockMatters = 60
 
 function judgeOwnClock({ info }: ClusterState): Finding[] {
@@ -192,12 +191,13 @@ function judgeOwnClock({ info }: ClusterState): Finding[] {
       severity: 'ongoing',
       kind: 'clockApart',
       text: `the clock of this computer is ${Math.round(Math.abs(ahead) / 60)} min ${ahead > 0 ? 'behind' : 'ahead of'} the cluster’s`,
-      remedy: 'Set it, or start a time service here. Ages and times on these pages depend on it.',
+      remedy:
+        'Correct the clock or enable time synchronization on this computer. The ages and times shown in Swarmdeck depend on it.',
     }),
   ]
 }
 
-/** Patches may differ. */
+/** Ignores differences in the patch version. */
 function judgeVersions(nodes: readonly SwarmNode[]): Finding[] {
   const byVersion = Map.groupBy(
     nodes.filter(({ engineVersion }) => engineVersion !== ''),
@@ -217,12 +217,12 @@ function judgeVersions(nodes: readonly SwarmNode[]): Finding[] {
       kind: 'versionsApart',
       text: 'nodes run different Docker versions',
       because: named.join('; '),
-      remedy: 'That works while you upgrade. Upgrade one node at a time.',
+      remedy: 'Mixed versions are fine during an upgrade. Upgrade one node at a time.',
     }),
   ]
 }
 
-/** Only where a service counts on it. */
+/** Reported only if a service publishes a port through the routing mesh. */
 function judgeMesh(state: ClusterState): Finding[] {
   const nodes = withoutMesh(state)
   const uses = [...state.services.values()].filter(({ ports }) =>
@@ -234,14 +234,14 @@ function judgeMesh(state: ClusterState): Finding[] {
     finding({
       severity: 'ongoing',
       kind: 'meshMissing',
-      text: `published ports of ${named} do not answer on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')}`,
+      text: `published ports of ${named} are not responding on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')}`,
       because: meshCause,
       remedy: `${meshRemedy}.`,
     }),
   ]
 }
 
-/** One finding a network. Whoever uses other names there is not concerned: the cluster stays healthy. */
+/** One finding per network. Clients that use other names are unaffected, so the cluster stays healthy. */
 const judgeNames = remembered((services: ClusterState['services'], networks: ClusterState['networks']) => {
   const ids = new Map([...networks.values()].map(({ id, name }) => [name, id]))
   const shared = sharedNames(services.values(), (network) => ids.get(network) ?? network)
@@ -253,14 +253,14 @@ const judgeNames = remembered((services: ClusterState['services'], networks: Clu
     return finding({
       severity: 'ongoing',
       kind: 'namesShared',
-      text: `in the network ${network}, ${first?.name ?? ''}${more} ${names.length === 1 ? 'stands' : 'stand'} for services of several stacks`,
-      because: `${first?.name ?? ''} is ${(first?.services ?? []).join(' and ')}: requests reach either`,
-      remedy: `Use their full names as addresses, or take one of them off ${network}.`,
+      text: `in the network ${network}, ${first?.name ?? ''}${more} ${names.length === 1 ? 'resolves' : 'resolve'} to services of several stacks`,
+      because: `requests to ${first?.name ?? ''} may reach ${(first?.services ?? []).join(' or ')}`,
+      remedy: `Use the full service names as addresses, or disconnect one of the services from ${network}.`,
     })
   })
 })
 
-/** Ids of nodes that are down while their machine, by its name and address, has joined again as another node. */
+/** Ids of down nodes whose host (same name and address) has rejoined as a new node. */
 function newerEntries(nodes: readonly SwarmNode[]): ReadonlySet<string> {
   const down = nodes.filter(
     ({ state, address }) => state === 'down' && address !== '' && address !== '0.0.0.0',
@@ -273,8 +273,8 @@ function newerEntries(nodes: readonly SwarmNode[]): ReadonlySet<string> {
 }
 
 /**
- * @param isOld whether its machine has joined again since
- * @param reach what answers on a node that the swarm has lost, as in `SSH answers, but Docker does not run there`
+ * @param isReplaced whether the host has rejoined as a new node
+ * @param probe the result of probing a lost node, such as that SSH responds but Docker is not running
  */
 function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): Finding[] {
   const name = node.hostname === '' ? node.id.slice(0, 12) : node.hostname
@@ -282,7 +282,7 @@ function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): 
   const because = node.message === '' ? null : node.message
   const found: Finding[] = []
   if (node.state === 'unknown') {
-    // After a change of leader every node is, until it has reported to the new one.
+    // After a leader change, every node is `unknown` until it reports to the new leader.
     const text = `${name} has not reported yet`
     const isNewLeader = /leadership change/i.test(node.message)
     found.push(
@@ -301,11 +301,11 @@ function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): 
         severity: isOld ? 'ongoing' : 'degraded',
         kind: 'nodeLeft',
         text: isOld
-          ? `${name} joined again; remove its old entry`
+          ? `${name} rejoined; remove its old entry`
           : `${name} left the swarm; its old entry can be removed`,
         remedy: isOld
-          ? `The old entry is only listed: nothing runs there.${counts}`
-          : `To take it back, join the machine again with Add machines.${counts}`,
+          ? `Nothing runs on the old entry.${counts}`
+          : `To bring it back, add the server to the swarm again.${counts}`,
         action: {
           label: isOld ? 'Remove old entry' : `Remove ${name}`,
           action: { kind: 'node.remove', node: node.id, force: false },
@@ -314,7 +314,7 @@ function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): 
       }),
     )
   } else if (node.state !== 'ready') {
-    const what = node.state === 'down' ? 'is down' : 'is out of reach'
+    const what = node.state === 'down' ? 'is down' : 'is unreachable'
     found.push(
       finding({
         severity: 'critical',
@@ -322,7 +322,7 @@ function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): 
         text: node.manager === null ? `${name} ${what}` : `${name}, a manager, ${what}`,
         because: reach?.answers ?? because,
         evidence: reach === undefined ? null : because,
-        remedy: `Start the machine or its Docker engine, and check that it reaches the managers. If it is gone for good, remove ${name} from the swarm.`,
+        remedy: `Start the node or its Docker Engine, and check that it can reach the managers. If it is gone permanently, remove ${name} from the swarm.`,
         link,
       }),
     )
@@ -331,9 +331,9 @@ function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): 
       finding({
         severity: 'critical',
         kind: 'managerUnreachable',
-        text: `${name} is out of reach as a manager`,
+        text: `${name} is unreachable as a manager`,
         because,
-        remedy: `Check that the other managers reach ${name} on TCP port 2377.`,
+        remedy: `Check that the other managers can reach ${name} on TCP port 2377.`,
         link,
       }),
     )
@@ -362,7 +362,7 @@ function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): 
   return found
 }
 
-/** As in `shop_db began with an empty volume`. */
+/** Reports a service that moved away from the node that holds its local volume. */
 function judgeData({ id, name, data, withoutData }: Service, nodes: ClusterState['nodes']): Finding[] {
   if (withoutData.length === 0) return []
   const on = [...new Set(withoutData.map(({ node }) => nodes.get(node)?.hostname ?? node.slice(0, 12)))]
@@ -372,9 +372,9 @@ function judgeData({ id, name, data, withoutData }: Service, nodes: ClusterState
     finding({
       severity: 'degraded',
       kind: 'dataLeft',
-      text: `${name} began elsewhere with ${what}`,
+      text: `${name} started on another node with ${what}`,
       because: `its data is on ${on.join(', ')}`,
-      remedy: `Let it run on ${on.join(', ')} again, or restore ${volumes} from a backup. What is written meanwhile stays on the new node.`,
+      remedy: `Move it back to ${on.join(', ')}, or restore ${volumes} from a backup. Data written in the meantime stays on the new node.`,
       link: { kind: 'service', id, name },
     }),
   ]
@@ -396,12 +396,11 @@ function checkDatabaseMount({ id, name, database }: Service): Finding[] {
   ]
 }
 
-/** Nothing but the service decides. */
+/** Can be memoized, because the result depends only on the service. */
 const judgeOne = remembered((service: Service) =>
   isJob(service) || service.reason?.final === true ? judgeJob(service) : judgeService(service),
 )
 
-/** What every finding about a service has in common. */
 const about = ({ id, name, reason }: Service) => ({
   because: reason?.plain ?? null,
   evidence: reason?.engine ?? null,
@@ -421,7 +420,7 @@ function judgeService(service: Service): Finding[] {
   const isDown = severity === 'critical'
   switch (health) {
     case 'crashLooping': {
-      // The text says it already.
+      // The text already says that it is crash looping.
       const because = common.because?.replace(/^Crash looping: /, '') ?? null
       return [
         finding({ ...common, because, severity, kind: 'crashLooping', text: `${name} is crash looping` }),
@@ -455,7 +454,7 @@ function judgeService(service: Service): Finding[] {
   return found
 }
 
-/** Where the trouble came with the latest update, the version before it is the quickest help. */
+/** If the problem started with the last update, a rollback is the quickest fix. */
 function wayBack({ name, canRollBack, update, health, reason }: Service): Finding['action'] {
   const isUnwell = health === 'crashLooping' || health === 'degraded' || health === 'paused'
   const isUpdated = update.state === 'paused' || update.state === 'completed'

@@ -1,4 +1,4 @@
-// What is true of a service, case by case: the engine's own counts say otherwise in most of these.
+// In most of these cases, Docker's own counts are misleading.
 import { describe, expect, it } from 'vitest'
 import type { Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
@@ -14,7 +14,7 @@ const nodes = new Map(
   ),
 )
 
-/** A task that was created and came to its state so many seconds after the start. */
+/** `created` and `since` are seconds after the start. */
 function task(
   slot: number,
   state: Task['state'],
@@ -33,7 +33,7 @@ function task(
       since: time(since),
       ...more,
     }),
-    // As the record of a task reads it.
+    // Matches what `normalizeTask` does for a down node.
     ...(more.nodeId === 'dead' ? { phase: 'ended' } : {}),
   }
 }
@@ -47,7 +47,7 @@ function judged(service: Partial<Service>, tasks: readonly Task[], at: number, h
 }
 
 describe('replicas on a node that is down', () => {
-  it('do not run, whatever the engine counts', () => {
+  it('do not count as running, whatever Docker reports', () => {
     const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
     const error =
       'no suitable node (scheduling constraints not satisfied on 2 nodes; 1 node not available for new tasks)'
@@ -59,7 +59,7 @@ describe('replicas on a node that is down', () => {
     })
   })
 
-  it('leave their local volumes behind: who began elsewhere since did so without the data', () => {
+  it('leave their local volumes behind, so their replacements are flagged as missing data', () => {
     const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
     const next = task(1, 'running', 100, 101, { nodeId: 'node1' })
     const data = { written: ['db'], localVolumes: ['db'], hostPaths: [] }
@@ -72,7 +72,7 @@ describe('replicas on a node that is down', () => {
     expect(of([{ ...lost, state: 'shutdown' }, next])).toEqual([])
   })
 
-  it('are neither surplus of a service that was filled up elsewhere, nor of a global one', () => {
+  it('do not count as surplus for a replicated or global service', () => {
     const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
     const filled = [lost, task(1, 'running', 50), task(2, 'running', 0)]
     const replicated = { mode: { kind: 'replicated', replicas: 2 }, running: 3, desired: 2 } as const
@@ -92,7 +92,7 @@ describe('replicas on a node that is down', () => {
   })
 })
 
-it('a global service that fits no node says so instead of being merely stopped', () => {
+it('a global service without an eligible node reports the reason', () => {
   const nowhere = {
     mode: { kind: 'global' as const },
     running: 0,
@@ -109,7 +109,7 @@ describe('a crash loop', () => {
   const crashes = [0, 100, 200, 300].map((at) => task(1, 'failed', at, at + 90, crash))
   const now = task(1, 'running', 400)
 
-  it('is told while a task runs between two crashes, and names how often and why', () => {
+  it('is reported with its count and cause, even while a task runs between two crashes', () => {
     expect(judged({}, [...crashes, now], 600, -1)).toMatchObject({
       health: 'crashLooping',
       running: 1,
@@ -120,7 +120,7 @@ describe('a crash loop', () => {
     })
   })
 
-  it('says at least where Swarm keeps no more tasks than these', () => {
+  it('says "at least" if the task history is full', () => {
     const { reason, restartsAtLeast } = judged({}, [...crashes, now], 600, 5)
     expect([reason?.plain, restartsAtLeast]).toEqual([
       'Crash looping: at least 4 restarts in 9 min, exit 3',
@@ -128,7 +128,7 @@ describe('a crash loop', () => {
     ])
   })
 
-  it('remembers what Swarm has dropped meanwhile', () => {
+  it('remembers exits that Swarm has pruned', () => {
     const service = sampleService()
     const read = (known: Exits, from: number, to: number, before?: readonly Task[]): Exits =>
       exitsWith(known, service, crashes.slice(from, to), { before, history: 2, nodes })
@@ -139,7 +139,7 @@ describe('a crash loop', () => {
     expect([first.cut.size, third.cut.size]).toEqual([1, 0])
   })
 
-  it('ends ten minutes after the last crash, and at once with an update', () => {
+  it('ends ten minutes after the last crash, or immediately after an update', () => {
     expect(judged({}, [...crashes, now], 1000)).toMatchObject({
       health: 'running',
       reason: null,
@@ -148,28 +148,31 @@ describe('a crash loop', () => {
     const update = { state: 'completed', message: '', startedAt: time(395), completedAt: time(410) } as const
     expect(judged({ update }, [...crashes, now], 420)).toMatchObject({ health: 'running', restarts: 0 })
     const back = { ...update, state: 'rollback_completed', startedAt: time(-60) } as const
-    expect(judged({ update: back }, [...crashes, now], 420), 'nor does a failed update count').toMatchObject({
+    expect(
+      judged({ update: back }, [...crashes, now], 420),
+      'a failed update does not count either',
+    ).toMatchObject({
       restarts: 0,
     })
   })
 
-  it('is over sooner where tasks used to end within seconds', () => {
+  it('ends sooner if the tasks were crashing within seconds', () => {
     const quick = [0, 10, 20].map((at) => task(1, 'failed', at, at + 2, crash))
     expect(judged({}, [...quick, task(1, 'running', 30)], 60).health).toBe('crashLooping')
     expect(judged({}, [...quick, task(1, 'running', 30)], 90).health).toBe('running')
   })
 
-  it('is also a command that ends by itself without an error', () => {
+  it('includes a command that keeps exiting with code 0', () => {
     const ends = [0, 10, 20, 30].map((at) => task(1, 'complete', at, at + 1, { exitCode: 0 }))
     expect(judged({}, ends, 36, -1)).toMatchObject({
       health: 'crashLooping',
       reason: {
-        plain: 'Its command ends by itself (exit code 0), and Swarm starts it again: 4 restarts in 1 min',
+        plain: 'Its command exits on its own (exit code 0), and Swarm restarts it: 4 restarts in 1 min',
       },
     })
   })
 
-  it('is none of tasks that ended with the engine of their node, however often that restarts', () => {
+  it('excludes tasks that were killed by Docker restarts on their node', () => {
     const mode = { kind: 'global' } as const
     const service = sampleService({ mode, createdAt: time(0), updatedAt: time(0) })
     const killed = { slot: null, nodeId: 'node2', error: 'task: non-zero exit (137)', exitCode: 137 }
@@ -191,7 +194,7 @@ describe('a crash loop', () => {
     })
   })
 
-  it('is one where the node only got a new label as its tasks ended: others there ran on', () => {
+  it('includes exits that coincide with a node update if other tasks on the node kept running', () => {
     const service = sampleService({ createdAt: time(0), updatedAt: time(0) })
     const other = task(1, 'running', 0, 0, { serviceId: 'other' })
     const read = (known: Exits, count: number, present?: () => Iterable<Task>): Exits => {
@@ -201,31 +204,31 @@ describe('a crash loop', () => {
     }
     const exits = [1, 2, 3].reduce((known, count) => read(known, count, () => [other]), noExits)
     expect(exits.list).toHaveLength(3)
-    expect(read(exits, 3).list, 'also for who reads this service alone').toHaveLength(3)
+    expect(read(exits, 3).list, 'also when only this service is read').toHaveLength(3)
     expect([1, 2, 3].reduce((known, count) => read(known, count, () => crashes), noExits).list).toEqual([])
   })
 
-  it('is none of a container that never started: that is down, for the reason that the engine gives', () => {
+  it('excludes containers that never started', () => {
     const error = 'starting container failed: unable to find user nobody2: no matching entries in passwd file'
     const tries = [0, 10, 20, 30].map((at) => task(1, 'failed', at, at + 1, { error, exitCode: 128 }))
     expect(judged({}, tries, 36)).toMatchObject({ health: 'degraded', crashLoop: null, running: 0 })
   })
 })
 
-describe('a service that starts', () => {
-  it('is starting, also after a first failure, and down only when its time is over', () => {
+describe('a starting service', () => {
+  it('is still starting after one failure, and degraded only after the grace period', () => {
     const tries = [task(1, 'failed', 0, 2, crash), task(1, 'starting', 7)]
     expect(judged({}, tries, 10)).toMatchObject({ health: 'starting', overdue: 0 })
     expect(judged({}, tries, 40)).toMatchObject({ health: 'degraded', overdue: 1 })
   })
 
-  it('has the time that its health check takes, and that a pull takes', () => {
+  it('gets extra time for its health check and for an image pull', () => {
     const starting = [task(1, 'starting', 0)]
     expect(judged({ healthCheckMs: 120_000 }, starting, 100).health).toBe('starting')
     expect(judged({}, [task(1, 'preparing', 0)], 300).health).toBe('starting')
   })
 
-  it('is starting where it was scaled up a moment ago', () => {
+  it('is starting right after a scale-up', () => {
     const service = { mode: { kind: 'replicated', replicas: 2 }, updatedAt: time(500) } as const
     const tasks = [task(1, 'running', 0), task(2, 'preparing', 500)]
     expect(judged(service, tasks, 505)).toMatchObject({ running: 1, desired: 2, health: 'starting' })
@@ -236,7 +239,7 @@ describe('a service that starts', () => {
     })
   })
 
-  it('is a job between two of its tasks; one that makes no step is degraded', () => {
+  it('includes a job between two tasks, unless the job makes no progress', () => {
     const mode = { kind: 'replicated-job', total: 3, concurrent: 1 } as const
     const job = { mode, running: 0, desired: 1, completed: 1 }
     const done = task(0, 'complete', 100, 130)

@@ -1,5 +1,5 @@
-// What is true of one service, from its tasks, the nodes they are on and the time: how much runs, what is missing and why. The
-// engine's own counts are not enough: they take tasks on a dead node for running, and hide missing replicas behind surplus ones.
+// Evaluates a service's replica counts and health from its tasks, their nodes and the time. Docker's counts
+// are not enough: they include tasks on down nodes, and surplus tasks can hide missing replicas.
 import { fittingNodes } from '../../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, runsToCompletion, type Service, type WithoutData } from '../../../../shared/model/service.ts'
@@ -18,7 +18,7 @@ export interface Circumstances {
   readonly now: number
 }
 
-/** The service with its counts, health and reason. @param tasks all that the engine remembers of it */
+/** Fills in the counts, health and reason. @param tasks the service's full task history */
 export function judgeService(
   service: Service,
   tasks: readonly Task[],
@@ -77,7 +77,7 @@ function begunWithoutData({ mode, data }: Service, tasks: readonly Task[]): With
     })
 }
 
-/** A global service gets no task on a node that does not fit, so with none that fits it looks as if it were stopped. */
+/** A global service gets tasks only on eligible nodes. With no eligible node, it looks as if it were stopped. */
 function fitsNowhere(
   { mode, health, constraints }: Service,
   nodes: ReadonlyMap<string, SwarmNode>,
@@ -102,7 +102,7 @@ function countReplicas(service: Service, tasks: readonly Task[], circumstances: 
   const running = Math.min(desired, open.filter(runs).length)
   const missing = desired - running
   const late = open.filter((place) => !runs(place) && isOverdue(place[1], service, circumstances)).length
-  // A slot that has no task yet has been wanted since the service changed last.
+  // A slot without a task has been waiting since the last service update.
   const unseen = Math.max(0, missing - open.filter((place) => !runs(place)).length)
   const isUnseenLate = circumstances.now - Date.parse(service.updatedAt) > startMs
   return {
@@ -117,10 +117,10 @@ function countReplicas(service: Service, tasks: readonly Task[], circumstances: 
 const newestFirst = (tasks: readonly Task[]): readonly Task[] =>
   [...tasks].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
 
-/** A slot that was scaled away; one whose node is down is filled again. */
+/** False for a slot on a down node, because Docker refills it. */
 const isGivenUp = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
 
-/** Whether a global service is to run on the node of these tasks. */
+/** Whether a global service should run on the node of these tasks. */
 function isNodeWanted(tasks: readonly Task[], { nodes }: Circumstances): boolean {
   if (tasks.some(({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending'))
     return true
@@ -130,26 +130,26 @@ function isNodeWanted(tasks: readonly Task[], { nodes }: Circumstances): boolean
   return takesTasks && (newest?.phase === 'failed' || newest?.phase === 'complete')
 }
 
-/** A replica has so long to start, or to start again, before it counts as missing; milliseconds. */
+/** How long a replica may take to start or restart before it counts as missing. */
 const startMs = 30_000
-/** The scheduler has said that no node fits; that may pass while others move. */
+/** "No suitable node" may be temporary while other tasks are moving. */
 const placementMs = 5_000
 const pullMs = 10 * 60_000
-/** So many failures in a row use up the time to start. */
+/** This many consecutive failures end the grace period early. */
 const mostFailures = 4
 
-/** @param own the tasks of a place where none runs, newest first */
+/** @param slotTasks the tasks of a slot that has no running task, newest first */
 function isOverdue(own: readonly Task[], service: Service, { now }: Circumstances): boolean {
   const [newest] = own
   if (newest === undefined) return true
-  // Stopped on purpose, or lost with its node: the next one comes at once, unless none is to come.
+  // The task was shut down or lost with its node. Docker replaces it immediately unless restarts are off.
   if (newest.phase === 'ended') return service.restart === 'none'
   const lastGood = own.findIndex(
     (task) => task.phase === 'ended' || (task.phase !== 'pending' && ranWell(task)),
   )
   const attempts = lastGood < 0 ? own : own.slice(0, lastGood)
   const begun = Date.parse((attempts.at(-1) ?? newest).createdAt)
-  // What ran for a while is missing since it ended.
+  // If the last task ran for a while, the wait started when it exited.
   const waited = now - (attempts.length === 0 ? Date.parse(newest.since) : begun)
   if (newest.phase === 'pending' && newest.error !== null) return waited > placementMs
   if (attempts.filter(({ phase }) => phase === 'failed' || phase === 'complete').length >= mostFailures)
@@ -158,7 +158,7 @@ function isOverdue(own: readonly Task[], service: Service, { now }: Circumstance
   return waited > startMs + service.healthCheckMs
 }
 
-/** Between two tasks of a job, and while one pulls its image, nothing of it runs. */
+/** It is normal for a job to have nothing running between two tasks or during an image pull. */
 function overdueOfJob({ desired, running, updatedAt }: Service, tasks: readonly Task[], now: number): number {
   const missing = Math.max(0, desired - running)
   const done = tasks.filter(({ phase }) => phase === 'complete').map(({ since }) => Date.parse(since))
@@ -177,8 +177,8 @@ const ranWell = (task: Task): boolean =>
   Date.parse(task.since) - Date.parse(task.createdAt) > startMs
 
 /**
- * The engine pauses an update at a task that ends soon, also where it ends well; with all of the new ones done, nothing is
- * left to go on with.
+ * Docker pauses an update when a task exits early, even successfully. If all new tasks have completed, the
+ * update is effectively finished.
  */
 function isUpdateOver(service: Service, tasks: readonly Task[]): boolean {
   const { update, desired, completed } = service

@@ -13,13 +13,13 @@ describe('why a mount failed', () => {
   it.each([
     ['permission denied', 'denied', '10.0.0.5 does not let this node mount /srv/web'],
     ['no such file or directory', 'no-such-export', '10.0.0.5 has no export or folder /srv/web'],
-    ['connection refused', 'refused', '10.0.0.5 refuses the connection: no NFS server listens there'],
-    ['no route to host', 'unreachable', 'this node has no route to 10.0.0.5, or nothing is there'],
-    ['connection timed out', 'silent', '10.0.0.5 does not answer: a firewall between, or the machine is off'],
-    ['protocol not supported', 'wrong-version', '10.0.0.5 does not speak this version'],
-    ['no such device', 'no-client', 'this node’s system has no NFS client (its kernel lacks the module)'],
+    ['connection refused', 'refused', '10.0.0.5 refuses the connection: no NFS server is listening there'],
+    ['no route to host', 'unreachable', 'this node has no route to 10.0.0.5, or no host has that address'],
+    ['connection timed out', 'silent', '10.0.0.5 is not responding: it is off or blocked by a firewall'],
+    ['protocol not supported', 'wrong-version', '10.0.0.5 does not support this protocol version'],
+    ['no such device', 'no-client', 'this node has no NFS client (its kernel lacks the module)'],
     ['invalid argument', 'wrong-options', 'an option is not valid for this kind of share'],
-  ])('says what %s means, and names the volume', (cause, outcome, words) => {
+  ])('explains "%s" and names the volume', (cause, outcome, words) => {
     expect(mountFailure(local(cause))).toEqual({ outcome, cause: words, volume: 'web_data' })
   })
 
@@ -31,16 +31,16 @@ describe('why a mount failed', () => {
     expect(remedyFor({ error, phase: 'failed', exitCode: null })).toContain('nocopy')
   })
 
-  it('takes no option for the cause', () => {
+  it('does not mistake a mount option for the cause', () => {
     const error = local('permission denied', ':/x', 'addr=10.0.0.5,soft,timeout=5')
     expect(mountFailure(error)?.outcome).toBe('denied')
   })
 
-  it('speaks of a login where a CIFS share is refused', () => {
+  it('mentions the credentials if access to a CIFS share is denied', () => {
     const data = 'addr=files,username=web,password=********'
     expect(mountFailure(local('permission denied', '//files/team/site', data))).toEqual({
       outcome: 'denied',
-      cause: 'files refuses the login, or its right to team/site',
+      cause: 'files rejected the credentials or denied access to team/site',
       volume: 'web_data',
     })
     expect(mountFailure(local('no such file or directory', '//files/team', data))?.cause).toBe(
@@ -48,7 +48,7 @@ describe('why a mount failed', () => {
     )
   })
 
-  it('takes a CIFS server that is down to the kernel for one that knows SMB 1 only', () => {
+  it('interprets "host is down" from CIFS as a server that supports only SMB 1', () => {
     expect(mountFailure(local('host is down', '//files/team', 'addr=files,username=web'))).toMatchObject({
       outcome: 'wrong-version',
       cause: expect.stringMatching(/^files .*try vers=1\.0/),
@@ -56,22 +56,22 @@ describe('why a mount failed', () => {
     expect(mountFailure(local('host is down'))?.outcome).toBe('unreachable')
   })
 
-  it('knows shares with blanks in their names, and servers with IPv6 addresses', () => {
+  it('handles share names with spaces, and IPv6 addresses', () => {
     const data = 'addr=files,username=web'
     expect(mountFailure(local('permission denied', '//files/Shared Documents', data))?.cause).toBe(
-      'files refuses the login, or its right to Shared Documents',
+      'files rejected the credentials or denied access to Shared Documents',
     )
     expect(mountFailure(local('no such file or directory', ':/srv/my data', 'addr=fd00::5'))?.cause).toBe(
       'fd00::5 has no export or folder /srv/my data',
     )
   })
 
-  it('names the server that no name server knows', () => {
+  it('names a server that DNS cannot resolve', () => {
     const error =
       "starting container failed: error while mounting volume '/var/lib/docker/volumes/web_data/_data': error resolving passed in network volume address: lookup nas.lan on 127.0.0.1:53: no such host"
     expect(mountFailure(error)).toEqual({
       outcome: 'no-such-server',
-      cause: 'the server’s name nas.lan is not known on this node',
+      cause: 'this node cannot resolve the server name nas.lan',
       volume: 'web_data',
     })
   })
@@ -91,7 +91,7 @@ describe('why a mount failed', () => {
     expect(said).toContain('password=…,vers=3.0')
   })
 
-  it('nor what follows a comma in one, of which the engine hides the beginning', () => {
+  it('masks all of a password with commas, which Docker masks only partly', () => {
     for (const password of ['********,,cd', 'ab,,cd,,,,e', 'ab,,']) {
       const data = (more: string): string => `username=web,password=${password}${more}`
       const said = (more: string): string =>
@@ -101,14 +101,14 @@ describe('why a mount failed', () => {
     }
   })
 
-  // As Engine 20.10 said it of a real Samba.
-  it('nor one with spaces and colons, which ends the options', () => {
+  // Captured from Engine 20.10 with a real Samba server.
+  it('masks a password with spaces and colons at the end of the options', () => {
     const data = 'addr=10.77.0.1,username=clerk,password=wrong: horse'
     const said = local('permission denied.', '//10.77.0.1/team', data)
     expect(withoutMountPasswords(said)).toMatch(/username=clerk,password=…: permission denied\.$/)
     expect(mountFailure(withoutMountPasswords(said))).toMatchObject({
       outcome: 'denied',
-      cause: '10.77.0.1 refuses the login, or its right to team',
+      cause: '10.77.0.1 rejected the credentials or denied access to team',
     })
   })
 })

@@ -1,44 +1,44 @@
-// Why a mount failed, in plain words: what the kernel says comes through the engine as one errno text at the end.
+// Explains why a mount failed. Docker passes on the kernel's error as an errno message at the end of its own.
 import type { MountOutcome } from '../../../../shared/model/share.ts'
 import { maskedMessage } from '../../../../shared/storage/volumeOptions.ts'
 
 export interface MountFailure {
   readonly outcome: MountOutcome
-  /** One clause without a capital and without a full stop, as in `the server has no export or folder /srv/web`. */
+  /** One lowercase clause without a period, as in `the server has no export or folder /srv/web`. */
   readonly cause: string
-  /** The volume's name, where the engine names it. */
+  /** Null if the error does not name the volume. */
   readonly volume: string | null
 }
 
 interface Cause {
   readonly test: RegExp
   readonly outcome: MountOutcome
-  /** Where the text means this only of one kind. */
+  /** Restricts the rule to one share type. */
   readonly only?: 'cifs'
-  /** `what` is the export or share, `server` its server. */
+  /** `source` is the export or share. */
   readonly words: (what: string, server: string, kind: 'nfs' | 'cifs' | 'other') => string
 }
 
-/** The first that fits counts. */
+/** The first match wins. */
 const causes: readonly Cause[] = [
   {
     test: /no such host|could not resolve|error resolving|name or service not known|server misbehaving|lookup .* on /i,
     outcome: 'no-such-server',
-    words: (_, server) => `the server’s name ${server} is not known on this node`,
+    words: (_, server) => `this node cannot resolve the server name ${server}`,
   },
   {
     test: /permission denied|access denied/i,
     outcome: 'denied',
     words: (what, server, kind) =>
       kind === 'cifs'
-        ? `${server} refuses the login, or its right to ${what}`
+        ? `${server} rejected the credentials or denied access to ${what}`
         : `${server} does not let this node mount ${what}`,
   },
   {
     test: /operation not permitted/i,
     outcome: 'denied',
     words: (what, server) =>
-      `${server} does not permit this node to mount ${what}; some servers want a port under 1024`,
+      `${server} does not permit this node to mount ${what}; some servers require a source port below 1024`,
   },
   {
     test: /no such file or directory|no such device or address/i,
@@ -57,38 +57,38 @@ const causes: readonly Cause[] = [
     test: /connection refused/i,
     outcome: 'refused',
     words: (_, server, kind) =>
-      `${server} refuses the connection: no ${kind === 'cifs' ? 'SMB' : 'NFS'} server listens there`,
+      `${server} refuses the connection: no ${kind === 'cifs' ? 'SMB' : 'NFS'} server is listening there`,
   },
   {
-    // What the kernel’s client says where none of the versions that it offers is answered.
+    // The kernel's CIFS client reports this if the server accepts none of the offered SMB versions.
     test: /host is down/i,
     only: 'cifs',
     outcome: 'wrong-version',
     words: (_, server) =>
-      `${server} speaks no SMB version that was offered, mostly because it knows SMB 1 only: try vers=1.0 under Further options`,
+      `${server} supports none of the offered SMB versions, probably only SMB 1: try vers=1.0 in the mount options`,
   },
   {
     test: /no route to host|network is unreachable|host is (?:down|unreachable)/i,
     outcome: 'unreachable',
-    words: (_, server) => `this node has no route to ${server}, or nothing is there`,
+    words: (_, server) => `this node has no route to ${server}, or no host has that address`,
   },
   {
     test: /timed? ?out|deadline exceeded/i,
     outcome: 'silent',
-    words: (_, server) => `${server} does not answer: a firewall between, or the machine is off`,
+    words: (_, server) => `${server} is not responding: it is off or blocked by a firewall`,
   },
   {
     test: /protocol not supported|protocol version not supported|operation not supported|requested nfs version/i,
     outcome: 'wrong-version',
-    words: (_, server) => `${server} does not speak this version`,
+    words: (_, server) => `${server} does not support this protocol version`,
   },
   {
     test: /no such device|unknown filesystem type|wrong fs type/i,
     outcome: 'no-client',
     words: (_, __, kind) =>
       kind === 'other'
-        ? 'this node’s system does not know that kind of file system'
-        : `this node’s system has no ${kind === 'cifs' ? 'CIFS' : 'NFS'} client (its kernel lacks the module)`,
+        ? 'this node does not support that file system type'
+        : `this node has no ${kind === 'cifs' ? 'CIFS' : 'NFS'} client (its kernel lacks the module)`,
   },
   {
     test: /invalid argument|missing device|unrecognized|bad option/i,
@@ -99,7 +99,7 @@ const causes: readonly Cause[] = [
   {
     test: /stale (?:nfs )?file handle/i,
     outcome: 'no-such-export',
-    words: (what, server) => `${what} on ${server} was replaced: the server no longer knows it`,
+    words: (what, server) => `${what} on ${server} was replaced: the file handle is stale`,
   },
   {
     test: /input\/output error/i,
@@ -124,7 +124,7 @@ export function mountRemedy(error: string): string | null {
   return null
 }
 
-/** What the engine said in a task’s error, or null where that is about no volume. */
+/** Null if the task error is not about a volume. */
 export function mountFailure(error: string): MountFailure | null {
   const volume = /\/volumes\/([^/'"\s]+)\/_data/.exec(error)?.[1] ?? null
   if (volume !== null && OWNER_CHANGE_REFUSED.test(error)) {
@@ -142,17 +142,17 @@ export function mountFailure(error: string): MountFailure | null {
   const server = unknown ?? address ?? (kind === 'cifs' ? (device.split('/')[2] ?? '') : '')
   const what =
     kind === 'nfs' ? device.slice(1) : kind === 'cifs' ? device.split('/').slice(3).join('/') : device
-  // The options come before the cause in the text, and `timeo` or `soft` in them are no cause.
+  // Match the end first: the error also lists the mount options, and `timeo` or `soft` could look like a cause.
   const tail = data === '' ? error : (/: ([^:]*(?:: [^:]*)?)$/s.exec(data)?.[1] ?? error)
   const possible = causes.filter(({ only = kind }) => only === kind)
   const found =
     possible.find(({ test }) => test.test(tail)) ?? possible.find(({ test }) => test.test(error)) ?? null
   const cause =
     found === null
-      ? 'the engine could not mount it'
-      : found.words(what || 'what it is made of', server || 'the server', kind)
+      ? 'Docker could not mount it'
+      : found.words(what || 'the mount source', server || 'the server', kind)
   return { outcome: found?.outcome ?? 'failed', cause, volume }
 }
 
-/** Engines repeat the mount options, including the password, in their errors. */
+/** Docker repeats the mount options, including the password, in its errors. */
 export const withoutMountPasswords = maskedMessage

@@ -1,4 +1,4 @@
-// Why a service is not as asked: engine texts are real ones of Engine 20.10, and of swarmkit's scheduler.
+// The error messages are real output of Engine 20.10 and SwarmKit's scheduler.
 import { describe, expect, it } from 'vitest'
 import { remedyFor } from './failureInWords.ts'
 import { serviceReason } from './reason.ts'
@@ -12,7 +12,7 @@ const failed = (error: string, part: object = {}) =>
 const plain = (error: string, part: object = {}): string | undefined =>
   serviceReason(sampleService({ running: 0 }), [failed(error, part)], nodes, now)?.plain
 
-describe('the scheduler in plain words', () => {
+describe('scheduler errors', () => {
   const service = sampleService({
     constraints: ['node.labels.disk==ssd'],
     ports: [{ published: 8080, target: 80, protocol: 'tcp', mode: 'host' }],
@@ -24,17 +24,17 @@ describe('the scheduler in plain words', () => {
     ],
     [
       'no suitable node (insufficient resources on 3 nodes)',
-      'No node has the resources free that it reserves',
+      'No node has enough free resources for its reservations',
     ],
     ['no suitable node (host-mode port already in use on 3 nodes)', 'No node has port 8080 free'],
     ['no suitable node (3 nodes not available for new tasks)', 'Every node is drained, paused or down'],
     [
       'no suitable node (max replicas per node limit exceed)',
-      'Every node that fits is at max replicas per node',
+      'Every eligible node is at max replicas per node',
     ],
     [
       'no suitable node (unsupported platform on 2 nodes)',
-      'Its image is built for no platform of these nodes',
+      'Its image does not support the platform of any node',
     ],
     [
       'no suitable node (scheduling constraints not satisfied on 2 nodes; 1 node not available for new tasks)',
@@ -45,7 +45,7 @@ describe('the scheduler in plain words', () => {
   ])('%s', (engine, words) => expect(schedulingInWords(engine, service)).toBe(words))
 })
 
-describe('the reason of a service', () => {
+describe('why a service is unhealthy', () => {
   it.each([
     ['No such image: registry.lab:5000/nope:9.9', 'The image cannot be pulled: web:1.0'],
     [
@@ -54,7 +54,7 @@ describe('the reason of a service', () => {
     ],
     [
       'task: non-zero exit (137): dockerexec: unhealthy container',
-      'Its health check fails, so the engine stops it',
+      'Its health check fails, so Docker stops it',
     ],
     [
       'invalid mount config for type "bind": bind source path does not exist: /nope',
@@ -66,7 +66,7 @@ describe('the reason of a service', () => {
     ],
     [
       'starting container failed: driver failed programming external connectivity on endpoint: Bind for 0.0.0.0:8080 failed: port is already allocated',
-      'A port it publishes is taken on alpha',
+      'A published port is already in use on alpha',
     ],
     ['task: non-zero exit (3)', 'Exits with code 3 right after start'],
     ['task: non-zero exit (137)', 'Exits with code 137 (killed) right after start'],
@@ -75,16 +75,16 @@ describe('the reason of a service', () => {
       'starting container failed: unable to find user nobody2: no matching entries in passwd file',
       'The image has no user nobody2',
     ],
-  ])('puts "%s" in plain words', (engine, words) => {
+  ])('explains "%s"', (engine, words) => {
     const reason = serviceReason(sampleService({ running: 0 }), [failed(engine)], nodes, now)
     expect(reason).toMatchObject({ plain: words, engine })
   })
 
-  it('does not say right after start of a task that ran for a while', () => {
+  it('omits "right after start" for a task that ran for a while', () => {
     expect(plain('task: non-zero exit (1)', { createdAt: '2026-01-31T09:00:00Z' })).toBe('Exits with code 1')
   })
 
-  it('is not a failure of a replica that runs again', () => {
+  it('ignores the failure of a replica that is running again', () => {
     const tasks = [
       sampleTask({ id: 'new' }),
       failed('task: non-zero exit (3)', { id: 'old' }),
@@ -94,11 +94,11 @@ describe('the reason of a service', () => {
     expect(serviceReason(service, tasks, nodes, now)?.plain).toBe('No node can take the task')
   })
 
-  it('is null where the service is as asked, even if a task failed before', () => {
+  it('is null for a healthy service, even if a task failed earlier', () => {
     expect(serviceReason(sampleService(), [failed('task: non-zero exit (3)')], nodes, now)).toBeNull()
   })
 
-  it('says what is on its way where nothing failed', () => {
+  it('reports starting tasks if nothing failed', () => {
     const service = sampleService({ running: 0, desired: 2 })
     const tasks = [sampleTask({ state: 'preparing' }), sampleTask({ id: 'b', slot: 2, state: 'starting' })]
     expect(serviceReason(service, tasks, nodes, now)).toEqual({ plain: '2 tasks are starting', engine: null })

@@ -1,4 +1,4 @@
-// Why a service does not run as specified: the cause in plain words, from its tasks, with the engine's own text beside it.
+// Explains from a service's tasks why it is not in its desired state, and includes Docker's own message.
 import { assertNever } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
@@ -11,8 +11,9 @@ export type Reason = NonNullable<Service['reason']>
 type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
 
 /**
- * The reason, or null where the service is as asked or nothing is known yet.
- * @param tasks all tasks of the service the engine remembers @param now milliseconds
+ * Null if the service is in its desired state or the cause is not known yet.
+ * @param tasks the service's full task history
+ * @param now milliseconds
  */
 export function serviceReason(
   service: Service,
@@ -64,7 +65,7 @@ function looping({ crashLoop, restart }: Service, tasks: readonly Task[], now: n
   if (last === null) return { plain: `Crash looping: ${often}`, engine: null }
   if (last.phase === 'complete') {
     return {
-      plain: `Its command ends by itself (exit code 0), and Swarm starts it again: ${often}`,
+      plain: `Its command exits on its own (exit code 0), and Swarm restarts it: ${often}`,
       engine: null,
       remedy: remedyFor(last),
     }
@@ -78,13 +79,13 @@ function looping({ crashLoop, restart }: Service, tasks: readonly Task[], now: n
   }
 }
 
-/** In whole minutes, so that it does not change with every look. */
+/** Rounds to whole minutes, so that the text does not change with every poll. */
 function spell(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / 60_000))
   return minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`
 }
 
-/** What keeps the places that do not run from running: no node for them, or failures. */
+/** Why replicas are missing: no suitable node, or failing tasks. */
 function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
   const stuck = tasks.find((task) => task.phase === 'pending' && task.error !== null)
   if (stuck !== undefined && stuck.error !== null) {
@@ -102,8 +103,8 @@ function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason
 }
 
 /**
- * The failed tasks, newest first, of places where nothing runs, or ended well, since. Where a service is always started again,
- * one that ended well has failed, too.
+ * Failed tasks, newest first, of slots in which no task is running or has completed since. With the restart
+ * condition `any`, a completed task also counts as failed.
  */
 export function openFailures(tasks: readonly Task[], restart: Service['restart'] = 'on-failure'): Task[] {
   const running = new Set(tasks.filter((task) => task.phase === 'running').map(placeOf))
@@ -120,7 +121,7 @@ export function openFailures(tasks: readonly Task[], restart: Service['restart']
     .sort((a, b) => b.since.localeCompare(a.since))
 }
 
-/** Swarm gives a task its networks and ports before it looks for a node: that takes moments, or never ends. */
+/** Swarm allocates a task's networks and ports before scheduling it. That is either quick or never finishes. */
 const allocationMs = 15_000
 
 function waiting(service: Service, tasks: readonly Task[], now: number): Reason | null {

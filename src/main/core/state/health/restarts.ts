@@ -1,12 +1,12 @@
-// Restarts of a service's tasks that nobody asked for, and the crash loops among them. Swarm keeps only the latest tasks of
-// each slot (task history limit, 5 by default), so those that were seen before are remembered here.
+// Tracks unexpected task exits and detects crash loops. Swarm keeps only the last few tasks of each slot (the
+// task history limit, 5 by default), so earlier exits are remembered here.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, type CrashLoop, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
 import { failureInWords } from './failureInWords.ts'
 import { placeOf } from '../taskOrder.ts'
 
-/** One task that ended without being told to. Times in milliseconds. */
+/** An unexpected task exit. Times are in milliseconds. */
 export interface Exit {
   readonly taskId: string
   /** As in `shop_web.2`. */
@@ -14,16 +14,16 @@ export interface Exit {
   readonly place: string
   readonly nodeId: string | null
   readonly createdAt: number
-  /** When its container began to run; null where nobody saw that. */
+  /** When the container started. Null if the task was never seen running. */
   readonly startedAt: number | null
   readonly at: number
   /** As in `Exits with code 137 (killed)`. */
   readonly why: string
-  /** Whether its container ran: one that cannot be started loops in no sense of the word. */
+  /** Whether the container ran. A container that cannot start is not crash looping. */
   readonly ran: boolean
-  /** With this one, those in its place since the service changed last. */
+  /** Exits in this slot since the last service update, including this one. */
   readonly count: Count
-  /** With this one, those that ran and ended without a longer pause between two of them; null where it did not run. */
+  /** The streak of closely spaced crashes up to and including this one. Null if the container never ran. */
   readonly series: (Count & { readonly since: number }) | null
 }
 interface Count {
@@ -33,32 +33,32 @@ interface Count {
 }
 
 export interface Exits {
-  /** Oldest first: the latest ones, which know the number of those before them. */
+  /** The most recent exits, oldest first. Their counts include older exits. */
   readonly list: readonly Exit[]
-  /** Places of which tasks were gone before anybody looked, with the time that the oldest one left was created. */
+  /** Slots whose history was pruned before it was read, with the creation time of the oldest remaining task. */
   readonly cut: ReadonlyMap<string, number>
-  /** Tasks that ended because the engine of their node stopped. */
+  /** Tasks that exited because Docker stopped on their node. */
   readonly byEngine: ReadonlySet<string>
-  /** Tasks whose end may look like that, while others on their node ran on. */
+  /** Tasks that exited during a node update while other tasks there kept running, so Docker did not stop. */
   readonly alone: ReadonlySet<string>
 }
 
 export const noExits: Exits = { list: [], cut: new Map(), byEngine: new Set(), alone: new Set() }
 
-/** So many are remembered of one service, and the latest of each place. */
+/** Per service. The last exit of each slot is kept in addition. */
 export const mostExits = 500
 
 export interface ReadWith {
-  /** The tasks of the reading before; undefined for the first. */
+  /** The tasks from the previous poll. Undefined on the first poll. */
   readonly before: readonly Task[] | undefined
-  /** The task history limit, -1 for all. */
+  /** The task history limit, or -1 for unlimited. */
   readonly history: number
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'updatedAt'>>
-  /** The present tasks of all services, to see what ran on; left out: what was seen before stands. */
+  /** The tasks of all services, to check which survived a node update. If omitted, earlier results are reused. */
   readonly present?: () => Iterable<Task>
 }
 
-/** What is known once these tasks are read too. */
+/** Adds the exits among `tasks` to the known exits. */
 export function exitsWith(
   known: Exits,
   service: Pick<Service, 'mode' | 'restart' | 'update'>,
@@ -76,7 +76,7 @@ export function exitsWith(
     cut.set(place, Math.min(...own.map((task) => Date.parse(task.createdAt))))
     isCut = true
   }
-  // The node may be read after its tasks, so those that are known are judged again.
+  // A node may be polled after its tasks, so known exits are checked again.
   const all = [...known.list, ...fresh]
   const [alone, stopped] = [new Set<string>(), new Set<string>()]
   for (const exit of all.filter((each) => endedAsNodeChanged(each, nodes))) {
@@ -91,7 +91,7 @@ export function exitsWith(
   return { list: latestOf(counted(list, cut, changedAt(service))), cut, byEngine, alone }
 }
 
-/** Each with the number of those before it. The first one that is known of a place keeps the number that it has. */
+/** Numbers the exits within each slot. The oldest known exit of a slot keeps its existing count. */
 function counted(list: readonly Exit[], cut: Exits['cut'], changed: number): Exit[] {
   const latest = new Map<string, Exit>()
   const latestSeries = new Map<string, NonNullable<Exit['series']> & { readonly at: number }>()
@@ -114,7 +114,7 @@ function counted(list: readonly Exit[], cut: Exits['cut'], changed: number): Exi
             ? null
             : running !== undefined && at - running.at <= loopWindow
               ? { since: running.since, restarts: running.restarts + 1, atLeast: running.atLeast }
-              : // With an earlier exit known that is no part of it, its beginning is known too.
+              : // If an earlier exit is known, the streak cannot have started before this one.
                 { since: at, restarts: 1, atLeast: isCut && last === undefined },
         }
     latest.set(place, next)
@@ -129,19 +129,19 @@ function latestOf(list: readonly Exit[]): readonly Exit[] {
   return list.filter((exit, index) => index >= list.length - mostExits || latest.get(exit.place) === exit)
 }
 
-/** The clocks of two machines may differ by so much; milliseconds. */
+/** Tolerance for clock differences between two nodes. */
 const clocksApart = 5_000
 
 /**
- * An engine that comes back reports at once how its old tasks ended; the manager notes its return at that moment. It notes
- * other changes of a node in the same way, such as a new label, and a quick restart may leave its state as it was.
+ * After a restart, Docker immediately reports its old tasks as exited, and the manager updates the node record.
+ * Other changes, such as a new label, also update it, and a quick restart may not change the node's state.
  */
 function endedAsNodeChanged({ nodeId, createdAt, at }: Exit, nodes: ReadWith['nodes']): boolean {
   const back = Date.parse(nodes.get(nodeId ?? '')?.updatedAt ?? '')
   return createdAt < back && Math.abs(at - back) < clocksApart
 }
 
-/** No container outlives its engine. */
+/** A Docker restart stops all tasks on the node, so a surviving task rules out a restart. */
 function othersRanOn({ nodeId, at }: Exit, present: Iterable<Task>): boolean {
   for (const task of present)
     if (task.nodeId === nodeId && task.phase === 'running' && Date.parse(task.since) < at - clocksApart)
@@ -149,7 +149,7 @@ function othersRanOn({ nodeId, at }: Exit, present: Iterable<Task>): boolean {
   return false
 }
 
-/** A task that failed, or that ended well although the service is to run for good. */
+/** A task that failed, or that completed although the service should keep running. */
 function isUnplannedEnd(service: Pick<Service, 'mode' | 'restart'>, { phase }: Task): boolean {
   return phase === 'failed' || (phase === 'complete' && service.restart === 'any' && !isJob(service))
 }
@@ -168,11 +168,11 @@ export const exitOf = (task: Task): Exit => ({
   series: null,
 })
 
-/** The engine gives a container that it could not start an exit code, too: 128, or 126 and 127 for its command. */
+/** The exit code is no indicator: Docker sets 128 if a container cannot start, or 126 or 127 for a bad command. */
 export const neverStarted = ({ error }: Pick<Task, 'error'>): boolean =>
   error !== null && /starting container failed|failed to create (?:shim )?task/i.test(error)
 
-/** Each task with the number of unplanned ends in its place before it, and when it began to run. */
+/** Adds to each task its start time and the number of earlier unexpected exits in its slot. */
 export function withRestarts(tasks: readonly Task[], exits: Exits = noExits): readonly Task[] {
   if (exits.list.length === 0) return tasks
   const byPlace = Map.groupBy(exits.list, (exit) => exit.place)
@@ -189,13 +189,13 @@ export function withRestarts(tasks: readonly Task[], exits: Exits = noExits): re
   })
 }
 
-/** An update begins the count anew, and what the version that was rolled back did is over with it. Milliseconds. */
+/** When the restart count was last reset, in milliseconds. An update or a completed rollback resets it. */
 function changedAt({ update }: Pick<Service, 'update'>): number {
   const since = update.state === 'rollback_completed' ? update.completedAt : update.startedAt
   return since === null ? 0 : Date.parse(since)
 }
 
-/** Of the version that runs now: the latest exit of each place, and those before it. A job may try again, so it has none. */
+/** The exits of the current version, grouped by slot, newest first. Empty for jobs, which may retry. */
 export function presentExits(
   { list }: Exits,
   service: Pick<Service, 'mode' | 'update'>,
@@ -212,20 +212,20 @@ export function presentExits(
   })
 }
 
-/** How often its tasks ended unasked since it changed last. */
+/** The number of unexpected exits since the last service update. */
 export const restartsOf = (places: ReturnType<typeof presentExits>): Count => ({
   restarts: places.reduce((sum, [{ count }]) => sum + count.restarts, 0),
   atLeast: places.some(([{ count }]) => count.atLeast),
 })
 
 const minute = 60_000
-/** A third exit within so long begins a loop, and so long without one ends it. */
+/** Three exits within this window start a crash loop. A full window without an exit ends it. */
 const loopWindow = 10 * minute
 const loopExits = 3
-/** What ends a few times while the services it needs are starting is no loop yet. */
+/** A few exits while a service's dependencies are starting are not a crash loop yet. */
 const settling = 20_000
 
-/** @param places as `presentExits` gives them @param now milliseconds */
+/** @param slots the result of `getCurrentExits` @param now milliseconds */
 export function crashLoopOf(places: ReturnType<typeof presentExits>, now: number): CrashLoop | null {
   const loops = places.flatMap((exits) => {
     const ran = exits.filter((exit) => exit.series !== null)
@@ -243,14 +243,14 @@ export function crashLoopOf(places: ReturnType<typeof presentExits>, now: number
   }
 }
 
-/** @param exits newest first @param since when the first one ended */
+/** @param exits newest first @param since the time of the first exit */
 function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const last = exits[0]
   if (last === undefined || now - since < settling) return false
   const isDense = exits.some(
     (exit, index) => exit.at - (exits[index + loopExits - 1]?.at ?? -Infinity) <= loopWindow,
   )
-  // One that used to end within seconds and now runs for minutes has recovered.
+  // A service that was crashing within seconds has recovered once it runs for a minute or more.
   const longest = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
   const quiet = Math.min(loopWindow, Math.max(minute, 4 * longest))
   return isDense && now - last.at < quiet

@@ -1,9 +1,9 @@
-// Ports of the routing mesh, and the nodes whose kernel cannot do it: nothing answers on them there, though the service runs.
+// On a node whose kernel does not support the routing mesh, published ports are dead although the service runs.
 import type { ClusterState } from '../clusterState.ts'
 
 type Known = Pick<ClusterState, 'nodes' | 'strains'>
 
-/** Host names of the ready nodes that are known to lack ip_vs; none is asked for it. */
+/** Hostnames of the ready nodes that are known to lack ip_vs. Does not contact any node. */
 export const withoutMesh = ({ nodes, strains = [] }: Known): string[] =>
   strains.flatMap(({ kind, id }) => {
     const node = kind === 'noMesh' ? nodes.get(id) : undefined

@@ -1,12 +1,12 @@
-// The scheduler's "no suitable node (…)" in plain words: each filter of swarmkit's scheduler has a text of its own.
+// Explains "no suitable node (…)" errors. Each filter in SwarmKit's scheduler has its own message.
 import type { Service } from '../../../../shared/model/service.ts'
 
 interface Obstacle {
-  /** Nodes it rules out; null where the engine does not say. */
+  /** How many nodes it rules out. Null if Docker gives no count. */
   readonly nodes: number | null
-  /** Where it is the only one. */
+  /** The message if this is the only obstacle. */
   readonly alone: string
-  /** Among others, after a count, singular and plural. */
+  /** With several obstacles: the singular and plural phrases that follow the node count. */
   readonly one: string
   readonly many: string
 }
@@ -41,7 +41,7 @@ function obstacleOf(part: string, service: Pick<Service, 'constraints' | 'ports'
   }
   if (part.includes('insufficient resources')) {
     return obstacle(
-      'No node has the resources free that it reserves',
+      'No node has enough free resources for its reservations',
       'lacks the resources it reserves',
       'lack the resources it reserves',
     )
@@ -62,14 +62,14 @@ function obstacleOf(part: string, service: Pick<Service, 'constraints' | 'ports'
   }
   if (part.includes('unsupported platform')) {
     return obstacle(
-      'Its image is built for no platform of these nodes',
-      'is of a platform the image is not built for',
-      'are of a platform the image is not built for',
+      'Its image does not support the platform of any node',
+      'has a platform that the image does not support',
+      'have a platform that the image does not support',
     )
   }
   if (part.includes('max replicas per node')) {
     return obstacle(
-      'Every node that fits is at max replicas per node',
+      'Every eligible node is at max replicas per node',
       'is at max replicas per node',
       'are at max replicas per node',
     )
@@ -82,7 +82,11 @@ function obstacleOf(part: string, service: Pick<Service, 'constraints' | 'ports'
     )
   }
   if (part.includes('volume')) {
-    return obstacle('No node reaches its volumes', 'does not reach its volumes', 'do not reach its volumes')
+    return obstacle(
+      'No node can access its volumes',
+      'cannot access its volumes',
+      'cannot access its volumes',
+    )
   }
   return null
 }

@@ -1,11 +1,11 @@
-// The one word for a service, from what is asked and what runs.
+// Derives a service's health from its update state and its desired and running replicas.
 import type { Service, ServiceHealth } from '../../../../shared/model/service.ts'
 
 type Counted = Pick<Service, 'mode' | 'running' | 'desired' | 'completed' | 'overdue' | 'crashLoop'> & {
   readonly update: Pick<Service['update'], 'state'>
 }
 
-/** In the order of what matters: a change under way, a change that stopped, then the counts. */
+/** A running or paused update takes precedence over the replica counts. */
 export function serviceHealthOf(service: Counted): ServiceHealth {
   switch (service.update.state) {
     case 'updating':

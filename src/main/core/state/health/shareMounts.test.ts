@@ -12,7 +12,7 @@ const mount = (device: string, volume: string, type: string, options: string, ro
   `${device} on ${root}/volumes/${volume}/_data type ${type} (${options})\n`
 const app = mount(':/app', 'app', 'nfs4', 'rw,hard,proto=tcp,clientaddr=192.0.2.9,addr=192.0.2.1')
 
-/** Answers the mount list, the `stat` script (which needs root) and the port script. */
+/** Fakes the output of the mount list, the `stat` script (which needs root) and the port script. */
 const node = (stat: string | Error, portStatus: number, mounts = app) =>
   fakeHost({
     run: (script, asRoot) => {
@@ -55,7 +55,7 @@ describe('checkShareMounts', () => {
   })
 
   it.each([
-    ['', 124, /port 2049 does not answer/],
+    ['', 124, /port 2049 is not responding/],
     ['Killed', 1, /port 2049 is closed/],
     ['', 0, /port 2049 is open/],
     ['stat: cannot read file system information: Stale file handle', 0, /Stale file handle/],

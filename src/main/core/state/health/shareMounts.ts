@@ -1,4 +1,4 @@
-// Checks the NFS and CIFS volumes that are mounted on one node. It uses the node's shell, because the engine's volume list blocks
+// Checks the NFS and CIFS volumes that are mounted on one node. It uses the node's shell, because Docker's volume list blocks
 // for as long as a share hangs.
 import { AppError } from '../../../../shared/errors.ts'
 import type { MountedShare } from '../../../../shared/model/share.ts'
@@ -51,7 +51,7 @@ export async function checkShareMounts(
     if (stat.state === 'ok') return { ...share, totalBytes: stat.totalBytes, freeBytes: stat.freeBytes }
     const port = ports.get(endpointKey(mount))
     const name = `port ${mount.endpoint?.port}`
-    if (port === 'silent') return { ...share, problem: `${name} does not answer` }
+    if (port === 'silent') return { ...share, problem: `${name} is not responding` }
     if (port === 'closed') return { ...share, problem: `${name} is closed or unreachable` }
     if (stat.state === 'unknown') return share
     const reason = stat.error ?? `requests get no response within ${timeoutSeconds} s`

@@ -1,4 +1,4 @@
-// What measured figures say of a node or a service once it has lasted long enough to matter.
+// Sustained resource pressure and other problems that metrics reveal on a node or service.
 import { preciseBytes } from '../../../../shared/text/units.ts'
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import type { NodeDisk } from '../../../../shared/model/nodeLink.ts'
@@ -14,21 +14,21 @@ export interface Strain {
     | 'outOfMemory'
     | 'clockApart'
     | 'certificateEnds'
-    /** It is not ready: `answers` says more about that. */
+    /** The node is not ready. `probeResult` has the details. */
     | 'lost'
-    /** Its kernel lacks ip_vs; `routingMesh.ts` says what follows. */
+    /** The node's kernel lacks ip_vs. See `routingMesh.ts`. */
     | 'noMesh'
-  /** Of a node, or of a service. */
+  /** A node id or a service id. */
   readonly id: string
-  /** In whole percent; of kills their number, of clocks the seconds they are ahead, of certificates the days that are left. */
+  /** Depends on `kind`: a whole percentage, the number of OOM kills, seconds ahead, or days until expiry. */
   readonly amount: number
-  /** Bytes that are left; 0 where that says nothing. */
+  /** Free bytes, or 0 if not applicable. */
   readonly left: number
-  /** Of a node that the swarm has lost: what answers there, as in `SSH answers, but Docker does not run`. */
+  /** For a lost node: what still responds, such as SSH but not Docker. */
   readonly answers?: string
-  /** Of such a node: Docker runs there, and is in no swarm. */
+  /** For a lost node: Docker is running there, but is not in a swarm. */
   readonly hasLeft?: boolean
-  /** What fills a disk, once that is known, and when it will be full where that is within a day. */
+  /** The disk usage by category, once known. `fullInMs` is set if the disk will be full within a day. */
   readonly disk?: { readonly parts: NodeDisk['parts']; readonly fullInMs: number | null }
 }
 
@@ -63,8 +63,8 @@ function fillersOf(parts: NodeDisk['parts']): string {
 const words: Record<Exclude<Strain['kind'], 'lost' | 'noMesh'>, (name: string, strain: Strain) => Words> = {
   diskFull: (name, { id, amount, left, disk }) => ({
     text: `${name} has ${preciseBytes(left)} of disk left${disk?.fullInMs ? `, full in about ${about(disk.fullInMs)}` : ''}`,
-    because: `${amount} % of the disk with Docker’s data is used${disk === undefined ? '' : fillersOf(disk.parts)}`,
-    remedy: 'Free space there: what no service needs is removed.',
+    because: `${amount}% of the disk with Docker’s data is used${disk === undefined ? '' : fillersOf(disk.parts)}`,
+    remedy: 'Free up space by removing Docker data that no service needs.',
     action: {
       label: `Free space on ${name}`,
       action: { kind: 'image.prune', nodes: [id], ...usualSpaceWish, typedName: '' },
@@ -72,17 +72,19 @@ const words: Record<Exclude<Strain['kind'], 'lost' | 'noMesh'>, (name: string, s
   }),
   memoryFull: (name, { amount, left }) => ({
     text: `${name} has ${preciseBytes(left)} of memory left`,
-    because: `${amount} % of its memory is used`,
-    remedy: 'Its tasks, sorted by memory, show which takes most. Limit that service’s memory, or move it.',
+    because: `${amount}% of its memory is used`,
+    remedy:
+      'Sort the node’s tasks by memory to find the largest. Limit that service’s memory, or move it to another node.',
   }),
   memoryNearLimit: (name, { amount }) => ({
     text: `${name} is close to its memory limit`,
-    because: `a task uses ${amount} % of what it may`,
-    remedy: 'At the limit the kernel kills it. Raise the limit, or find out what the memory goes to.',
+    because: `a task is using ${amount}% of the limit`,
+    remedy:
+      'The kernel kills a task that reaches the limit. Raise the limit, or find out what is using the memory.',
   }),
   throttled: (name, { amount }) => ({
     text: `${name} is slowed down by its CPU limit`,
-    because: `the limit holds a task back ${amount} % of the time`,
+    because: `a task is throttled ${amount}% of the time`,
     remedy: 'Raise the CPU limit, or spread the work over more replicas.',
   }),
   clockApart: (name, { amount }) => ({
@@ -92,20 +94,24 @@ const words: Record<Exclude<Strain['kind'], 'lost' | 'noMesh'>, (name: string, s
   }),
   certificateEnds: (name, { amount }) => ({
     text: `the certificate of ${name} ${daysLeft(amount)}`,
-    because: 'it should have renewed it by now',
-    remedy: `Check that ${name} reaches the managers on TCP port 2377. Without a valid certificate it drops out of the swarm.`,
+    because: 'the node has not renewed it on time',
+    remedy: `Check that ${name} can reach the managers on TCP port 2377. Without a valid certificate it drops out of the swarm.`,
   }),
   outOfMemory: (name, { amount }) => ({
     text: `${name} ran out of memory`,
     because: `the kernel killed ${amount === 1 ? 'a process' : `${amount} processes`} at its memory limit`,
-    remedy: 'Raise the memory limit, or find out what the memory goes to.',
+    remedy: 'Raise the memory limit, or find out what is using the memory.',
   }),
 }
 
 export const daysLeft = (days: number): string =>
-  days < 0 ? 'has expired' : days === 0 ? 'ends today' : `ends in ${days} ${days === 1 ? 'day' : 'days'}`
+  days < 0
+    ? 'has expired'
+    : days === 0
+      ? 'expires today'
+      : `expires in ${days} ${days === 1 ? 'day' : 'days'}`
 
-/** Null for what is no longer there. */
+/** Null if the node or service no longer exists, or if the kind is reported elsewhere. */
 export function strainInWords(
   strain: Strain,
   { nodes, services }: Pick<ClusterState, 'nodes' | 'services'>,

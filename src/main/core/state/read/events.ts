@@ -1,4 +1,4 @@
-// Reading events: those the engine can still replay, and each as it happens.
+// Reads past and live Docker events.
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
@@ -9,21 +9,21 @@ import { normalizeEvent } from '../records/eventRecord.ts'
 
 export type ScopedEvent = SwarmEvent & { readonly scope: string }
 const types = ['service', 'node', 'secret', 'config', 'network'] as const
-/** Engines keep a few hundred events; from the beginning of time is simply all of them. */
+/** Docker keeps only a few hundred events, so it is safe to request all of them. */
 const beginning = '1'
 
 export interface PastEvents {
-  /** Of the swarm, oldest first. */
+  /** Swarm-scoped events, oldest first. */
   readonly events: readonly SwarmEvent[]
-  /** From then on, by the engine's clock, nothing is missing; null where it remembers nothing. */
+  /** The list is complete from this time on, by the manager's clock. Null if Docker has no events. */
   readonly since: string | null
 }
 
-/** What the engine remembers: the last few hundred events, most of them of its containers. GET /events with since and until. */
+/** Reads Docker's event buffer: the last few hundred events, most of which are container events. */
 export async function pastEvents(engine: Engine, signal: AbortSignal): Promise<PastEvents> {
   const query = {
     since: beginning,
-    // By this machine's clock, the newest would be missing, or the engine would wait for that time.
+    // With a skewed local clock, the newest events would be missing, or Docker would block until that time.
     until: seconds(await managerTime(engine, signal)),
   }
   const found: ScopedEvent[] = []
@@ -37,9 +37,9 @@ export async function pastEvents(engine: Engine, signal: AbortSignal): Promise<P
 }
 
 /**
- * Every change of this engine and its swarm that the live picture must hear of, from now on or from `since` (ISO time,
- * its own moment included). `onOpen` is called once the engine has begun to answer.
- * @throws AppError `link.lost` when the engine ends it
+ * Streams the events that affect the cluster state, from now or from `since` (an ISO time, inclusive).
+ * `onOpen` is called once Docker starts to respond.
+ * @throws AppError `link.lost` if Docker closes the stream
  */
 export async function* changesOf(
   engine: Engine,
@@ -53,12 +53,12 @@ export async function* changesOf(
   const stream = await askStream(engine, { path: '/events', query, about: 'the events' }, signal)
   onOpen?.()
   for await (const raw of jsonLines(stream, signal)) yield normalizeEvent(raw)
-  if (!signal.aborted) throw new AppError('link.lost', 'The engine ended its stream of events.')
+  if (!signal.aborted) throw new AppError('link.lost', 'Docker closed the event stream.')
 }
 
 const seconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(3)
 
-/** Without what the contract does not know. */
+/** Drops the field that is not in the contract. */
 export function withoutScope(event: ScopedEvent): SwarmEvent {
   const { id, at, type, action, actorId, actorName, text, tone, attributes } = event
   return { id, at, type, action, actorId, actorName, text, tone, attributes }

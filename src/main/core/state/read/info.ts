@@ -1,4 +1,4 @@
-// The cluster as a whole, read from the connected manager.
+// Reads cluster-wide information from the connected manager.
 import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterInfo } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
@@ -7,21 +7,25 @@ import { gaveUp } from '../leaderless.ts'
 import { checkManager, normalizeClusterInfo } from '../records/clusterRecord.ts'
 
 /**
- * Who and what the cluster is. GET /info, GET /swarm.
+ * GET /info and GET /swarm.
  * @throws AppError `swarm.none`, `swarm.notManager`, `swarm.locked`, `swarm.noQuorum`
  */
 export async function clusterInfo(engine: Engine, signal: AbortSignal): Promise<ClusterInfo> {
   const asked = Date.now()
-  const info = await askJson(engine, { path: '/info', about: 'the engine itself' }, signal)
+  const info = await askJson(engine, { path: '/info', about: 'the system information' }, signal)
   const readAt = (asked + Date.now()) / 2
   checkManager(info)
   const swarm = await askJson(engine, { path: '/swarm', about: 'the swarm' }, signal).catch(
     (error: unknown) => {
-      // /info says active manager, yet /swarm takes too long: no leader to ask
+      // If /info reports an active manager but /swarm times out, there is no leader.
       if (gaveUp(error)) {
-        throw new AppError('swarm.noQuorum', 'The swarm has no leader: too few of its managers answer.', {
-          cause: error,
-        })
+        throw new AppError(
+          'swarm.noQuorum',
+          'The swarm has no leader: too few of its managers are responding.',
+          {
+            cause: error,
+          },
+        )
       }
       throw error
     },

@@ -1,11 +1,11 @@
-// A stream of JSON objects, one after the other, as /events sends them.
+// Parses newline-delimited JSON, as sent by /events.
 import type { Readable } from 'node:stream'
 import { AppError } from '../../../../shared/errors.ts'
 import { swarmError } from '../../docker/swarmError.ts'
 
 /**
- * Each object as it is complete. Ends with the stream; aborting ends it quietly and destroys the stream.
- * @throws AppError `link.lost` where the link breaks, `engine.failed` where a line is no JSON
+ * Yields each object as it arrives. Aborting destroys the stream without throwing.
+ * @throws AppError `link.lost` if the connection drops, `engine.failed` if a line is not JSON
  */
 export async function* jsonLines(
   stream: Readable,
@@ -34,6 +34,6 @@ function parse(line: string): unknown {
     const value: unknown = JSON.parse(line)
     return value
   } catch (error) {
-    throw new AppError('engine.failed', 'The engine sent an event that is not JSON.', { cause: error })
+    throw new AppError('engine.failed', 'Docker sent an event that is not JSON.', { cause: error })
   }
 }

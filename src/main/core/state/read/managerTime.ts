@@ -1,15 +1,14 @@
-// The clock of the manager this link leads to, by which logs, events and objects are stamped. That of this machine may be
-// minutes off.
+// Logs, events and objects are timestamped with the manager's clock. The local clock may be minutes off.
 import { z } from 'zod'
 import type { Engine } from '../../docker/engine.ts'
 import { askJson } from '../../docker/ask.ts'
 
 const infoTime = z.object({ SystemTime: z.string().nullish() })
 
-/** Milliseconds since 1970; this machine's own where the engine does not tell. GET /info. */
+/** Unix time in milliseconds, from GET /info. Falls back to the local time if Docker reports none. */
 export async function managerTime(engine: Engine, signal: AbortSignal): Promise<number> {
   const info = infoTime.safeParse(
-    await askJson(engine, { path: '/info', about: 'the engine itself' }, signal),
+    await askJson(engine, { path: '/info', about: 'the system information' }, signal),
   )
   const time = Date.parse(info.data?.SystemTime ?? '')
   return Number.isNaN(time) ? Date.now() : time

@@ -1,4 +1,4 @@
-// One network in full: its services from the manager, its containers from every node that has a link.
+// Reads a network's details: its services from the manager, and its containers from each reachable node.
 import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { NetworkDetails } from '../../../../shared/model/network.ts'
@@ -13,10 +13,10 @@ import { attachedService, networkFacts } from '../records/networkDetailsRecord.t
 
 export type NodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
 
-/** A node that says nothing for so long is told as not read; milliseconds. */
+/** A node that takes longer is listed under `unread`. */
 const patience = 8_000
 
-/** The engine's own object, by id or name. GET /networks/{id}?verbose=true. Errors: `engine.notFound`. */
+/** The raw Docker object, by id or name. GET /networks/{id}?verbose=true. Errors: `engine.notFound`. */
 export async function inspectNetwork(
   engine: Engine,
   reference: string,
@@ -66,10 +66,12 @@ export async function networkDetails(
           const found = networkFacts(own).attached.filter(({ id }) => /^[0-9a-f]{64}$/.test(id))
           return { containers: found.map((each) => ({ ...each, nodeId, hostname })), unread: null }
         } catch (error) {
-          // A node that runs nothing in it does not know it.
+          // A node knows an overlay network only while it runs a container on it.
           if (error instanceof AppError && error.code === 'engine.notFound')
             return { containers: [], unread: null }
-          const why = limit.aborted ? `It did not answer within ${patience / 1000} s.` : errorMessage(error)
+          const why = limit.aborted
+            ? `The node did not respond within ${patience / 1000} s.`
+            : errorMessage(error)
           return { containers: [], unread: { nodeId, hostname, why } }
         }
       }),
@@ -86,10 +88,10 @@ export async function networkDetails(
   }
 }
 
-/** What does not listen to a signal itself. */
+/** For work that does not honor the signal itself. */
 function raced<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
-    const stop = (): void => reject(new AppError('timeout', 'It did not answer in time.'))
+    const stop = (): void => reject(new AppError('timeout', 'The node did not respond in time.'))
     if (signal.aborted) stop()
     signal.addEventListener('abort', stop, { once: true })
     work.then(resolve, reject)

@@ -1,4 +1,3 @@
-// Reading networks.
 import { byName } from '../../../../shared/text/byName.ts'
 import type { Network } from '../../../../shared/model/network.ts'
 import type { Engine } from '../../docker/engine.ts'
@@ -6,7 +5,7 @@ import { askJson } from '../../docker/ask.ts'
 import { listOf } from '../../docker/fields.ts'
 import { normalizeNetwork } from '../records/networkRecord.ts'
 
-/** All networks the connected manager knows, the swarm's first, then by name. GET /networks. */
+/** All networks the connected manager knows, swarm-scoped first, then by name. GET /networks. */
 export async function listNetworks(engine: Engine, signal: AbortSignal): Promise<Network[]> {
   const raw = await askJson(engine, { path: '/networks', about: 'the networks' }, signal)
   return listOf(raw, 'the networks')

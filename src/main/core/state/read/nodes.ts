@@ -1,4 +1,3 @@
-// Reading nodes.
 import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -7,7 +6,7 @@ import { askItems, askJson } from '../../docker/ask.ts'
 import type { RepeatedAnswer } from '../../docker/repeatedAnswer.ts'
 import { normalizeNode } from '../records/nodeRecord.ts'
 
-/** All nodes, managers first, then by name. GET /nodes. @param repeated as `askItems` takes it */
+/** All nodes, managers first, then by name. GET /nodes. @param repeated detects an unchanged response */
 export async function listNodes(
   engine: Engine,
   signal: AbortSignal,
@@ -21,23 +20,23 @@ export async function listNodes(
 
 /**
  * One node by id or host name. GET /nodes/ID.
- * @throws AppError `engine.notFound`; `input.invalid` where several nodes share that name
+ * @throws AppError `engine.notFound`; `input.invalid` if several nodes share that name
  */
 export async function getNode(engine: Engine, reference: string, signal: AbortSignal): Promise<SwarmNode> {
   return normalizeNode(await inspectNode(engine, reference, signal))
 }
 
-/** The engine's own object. GET /nodes/ID. @throws as getNode */
+/** The raw Docker object. GET /nodes/ID. @throws as getNode */
 export async function inspectNode(engine: Engine, reference: string, signal: AbortSignal): Promise<unknown> {
   const about = `node ${reference}`
   const raw = await askJson(engine, { path: `/nodes/${encodeURIComponent(reference)}`, about }, signal)
   const node = normalizeNode(raw)
-  // The engine takes any beginning of an id; a mistyped name must not become another node
+  // Docker accepts any id prefix, so a mistyped name could otherwise match another node.
   const meant = node.id === reference || node.hostname === reference || isIdPrefix(node.id, reference)
   if (!meant) throw new AppError('engine.notFound', `There is no ${about}.`)
   return raw
 }
 
-/** Ids may be shortened as this app itself shows them, but not down to a letter or two. */
+/** Accepts short ids like those that Swarmdeck displays, but not a prefix of just a few characters. */
 export const isIdPrefix = (id: string, reference: string): boolean =>
   reference.length >= 8 && id.startsWith(reference)

@@ -1,4 +1,4 @@
-// A service exactly as the engine gave it: only what the verbs touch is named, everything else survives unread.
+// The raw Docker service. The schemas name only the fields that actions use, and pass the rest through.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../docker/engine.ts'
@@ -63,7 +63,7 @@ export async function readService(
   if (!parsed.success) {
     throw new AppError(
       'docker.notAnEngine',
-      `The answer about service ${reference} is not one of an engine.`,
+      `The host returned an invalid Docker API response for service ${reference}.`,
       {
         cause: parsed.error,
       },
@@ -72,7 +72,7 @@ export async function readService(
   return parsed.data
 }
 
-/** How many replicas are asked for; null where the mode has no such number. */
+/** The desired replica count. Null unless the service is replicated. */
 export const replicasOf = (spec: RawSpec): number | null =>
   spec.Mode.Replicated ? (spec.Mode.Replicated.Replicas ?? 1) : null
 

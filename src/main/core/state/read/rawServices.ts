@@ -1,10 +1,10 @@
-// The services as the engine lists them, with their counts, before any record reads them.
+// Lists raw Docker services with their task counts.
 import type { Engine } from '../../docker/engine.ts'
 import { askItems, askJson } from '../../docker/ask.ts'
 import type { RepeatedAnswer } from '../../docker/repeatedAnswer.ts'
 import { listOf } from '../../docker/fields.ts'
 
-/** Some of them: GET /services?status=true, which needs API 1.41 for the counts. */
+/** GET /services?status=true, which needs API 1.41 for the counts. */
 export async function rawServices(
   engine: Engine,
   ids: readonly string[],
@@ -17,7 +17,7 @@ export async function rawServices(
   )
 }
 
-/** The same of all services, as they arrive. @param repeated as `askItems` takes it */
+/** Yields all services in batches as they arrive. @param repeated detects an unchanged response */
 export const eachRawService = (
   engine: Engine,
   signal: AbortSignal,
@@ -25,7 +25,7 @@ export const eachRawService = (
 ): Promise<AsyncIterable<readonly unknown[]>> =>
   askItems(engine, { path: '/services', query: { status: true }, about: 'the services' }, signal, repeated)
 
-/** What `read` finds in all services. Each is read as it arrives and then let go, so that thousands hold nothing else up. */
+/** Applies `read` to each service as it arrives, so that thousands of services need not be held at once. */
 export async function fromServices<Found>(
   engine: Engine,
   read: (raw: unknown) => Found | readonly Found[],

@@ -1,4 +1,4 @@
-// Reading services. What runs of one, and why not more, comes from its tasks.
+// Reads services. Their replica counts and health are derived from their tasks.
 import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Service } from '../../../../shared/model/service.ts'
@@ -13,18 +13,18 @@ import { normalizeService } from '../records/serviceRecord.ts'
 import { exitsWith, noExits, type Exits } from '../health/restarts.ts'
 import { listTasksOf } from './tasksOf.ts'
 
-/** What the live picture knows beyond the engine's answer. */
+/** Information that the feed has and Docker's response lacks. */
 export interface Remembered {
-  /** A service's restarts, also of tasks that the engine has dropped. */
+  /** Includes tasks that Docker has pruned. */
   exits(serviceId: string): Exits
-  /** By the manager's clock; milliseconds. */
+  /** The time on the manager's clock, in milliseconds. */
   now(): number
 }
 export const nothing: Remembered = { exits: () => noExits, now: Date.now }
-/** Of tasks in a slot; what `docker swarm init` sets. */
+/** The task history limit that `docker swarm init` sets. */
 const usualHistory = 5
 
-/** All services by name, with counts and reasons. Frozen, so that an answer checks each of them only once. */
+/** All services, sorted by name. Frozen, so that response validation checks each of them only once. */
 export const servicesByName = ({ services }: Pick<ClusterState, 'services'>): Service[] => sorted(services)
 
 const sorted = remembered((services: ClusterState['services']) => {
@@ -55,7 +55,7 @@ export async function getService(
   return judgeService(service, tasks, { nodes, exits, now: remembered.now() })
 }
 
-/** The engine's own object. GET /services/ID. @throws as getService */
+/** The raw Docker object. GET /services/ID. @throws as getService */
 export async function inspectService(
   engine: Engine,
   reference: string,
@@ -64,7 +64,7 @@ export async function inspectService(
   const path = `/services/${encodeURIComponent(reference)}`
   const raw = await askJson(engine, { path, about: `service ${reference}` }, signal)
   const service = normalizeService(raw)
-  // The engine takes any beginning of an id; a mistyped name must not become another service
+  // Docker accepts any id prefix, so a mistyped name could otherwise match another service.
   const meant = service.id === reference || service.name === reference || isIdPrefix(service.id, reference)
   if (!meant) throw notFound(reference)
   return raw

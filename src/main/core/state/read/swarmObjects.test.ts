@@ -1,4 +1,4 @@
-// Who uses a secret, and who would again: a rollback leads a service to what it used before its last update.
+// A rollback needs the secrets that the service used before its last update.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { goneObjects } from '../../../features/services/rollBack.ts'
@@ -21,7 +21,7 @@ const swarm = async (...secrets: readonly string[]) => {
   return stand.engine
 }
 
-it('a secret that only a rollback would need says for whom', async () => {
+it('lists the services that would need a secret after a rollback', async () => {
   const found = await listObjects(await swarm('db', 'db_v2'), 'secret', signal)
   expect(found.map(({ name, users, rollbacks }) => [name, users.length, rollbacks])).toEqual([
     ['db', 0, ['web']],
@@ -29,7 +29,7 @@ it('a secret that only a rollback would need says for whom', async () => {
   ])
 })
 
-it('a rollback is told which of its secrets are gone', async () => {
+it('finds the removed secrets that a rollback would need', async () => {
   const engine = await swarm('db_v2')
   expect(await goneObjects(engine, web.PreviousSpec, signal)).toEqual(['secret db'])
   expect(await goneObjects(engine, web.Spec, signal)).toEqual([])

@@ -1,4 +1,4 @@
-// Reading secrets and configs, with the services that use them.
+// Reads secrets and configs, with the services that use them.
 import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ObjectKind, SwarmObject } from '../../../../shared/model/swarmObject.ts'
@@ -9,7 +9,7 @@ import { fromServices } from './rawServices.ts'
 import { listOf } from '../../docker/fields.ts'
 import { configData, normalizeObject, objectUses } from '../records/objectRecord.ts'
 
-/** By an object's id, who uses it and who would after a rollback. GET /services. */
+/** Returns a lookup by object id: the services that use the object now, and those that would after a rollback. */
 async function readUses(
   engine: Engine,
   kind: ObjectKind,
@@ -27,7 +27,7 @@ async function readUses(
   }
 }
 
-/** All of one kind by name. GET /secrets or /configs, GET /services. */
+/** Sorted by name. GET /secrets or /configs, GET /services. */
 export async function listObjects(
   engine: Engine,
   kind: ObjectKind,
@@ -44,7 +44,7 @@ export async function listObjects(
     .sort((a, b) => byName(a.name, b.name))
 }
 
-/** One by id or name. Errors: `engine.notFound`. */
+/** `reference` is an id or a name. Errors: `engine.notFound`. */
 export async function getObject(
   engine: Engine,
   kind: ObjectKind,
@@ -56,7 +56,7 @@ export async function getObject(
   return { ...object, ...(await readUses(engine, kind, signal))(object.id) }
 }
 
-/** The engine's own object. GET /secrets/{id} or /configs/{id}. Errors: `engine.notFound`. */
+/** The raw Docker object. GET /secrets/{id} or /configs/{id}. Errors: `engine.notFound`. */
 export async function inspectObject(
   engine: Engine,
   kind: ObjectKind,
@@ -66,12 +66,12 @@ export async function inspectObject(
   const about = `${kind} ${reference}`
   const raw = await askJson(engine, { path: `/${kind}s/${encodeURIComponent(reference)}`, about }, signal)
   const { id, name } = normalizeObject(kind, raw)
-  // The engine takes any beginning of an id; a mistyped name must not become another one.
+  // Docker accepts any id prefix, so a mistyped name could otherwise match another object.
   if (id === reference || name === reference || isIdPrefix(id, reference)) return raw
   throw new AppError('engine.notFound', `There is no ${about}.`)
 }
 
-/** What a config holds, base64. Errors: `engine.notFound`. */
+/** Errors: `engine.notFound`. */
 export async function readConfig(
   engine: Engine,
   reference: string,

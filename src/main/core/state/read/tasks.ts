@@ -1,4 +1,4 @@
-// Reading tasks: always of given services or of one node, never all.
+// Reads the tasks of one service or one node, never the full task list.
 import type { Task } from '../../../../shared/model/task.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { askJson } from '../../docker/ask.ts'
@@ -11,7 +11,7 @@ import { exitsWith, withRestarts } from '../health/restarts.ts'
 import { inspectService, nothing, type Remembered } from './services.ts'
 import { listTasksOf } from './tasksOf.ts'
 
-/** All tasks a service still remembers, by slot, newest first in each. @throws AppError `engine.notFound` */
+/** The service's task history, by slot and then newest first. @throws AppError `engine.notFound` */
 export async function listServiceTasks(
   engine: Engine,
   reference: string,
@@ -29,7 +29,7 @@ export async function listServiceTasks(
   return [...withRestarts(tasks, exitsWith(remembered.exits(service.id), service, tasks, read))]
 }
 
-/** All tasks the engine still remembers of a node, newest first. GET /tasks. @throws AppError `engine.notFound` */
+/** The node's task history, newest first. GET /tasks. @throws AppError `engine.notFound` */
 export async function listNodeTasks(engine: Engine, reference: string, signal: AbortSignal): Promise<Task[]> {
   const node = await getNode(engine, reference, signal)
   const [rawTasks, all] = await Promise.all([

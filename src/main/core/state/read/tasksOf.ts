@@ -1,4 +1,4 @@
-// The tasks of given services: the one reading of tasks that the live picture and the verbs share.
+// Reads the tasks of several services. Shared by the feed and by one-off reads.
 import { AppError } from '../../../../shared/errors.ts'
 import { recordOf, textOf } from '../../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -13,9 +13,9 @@ type Named = Pick<Service, 'id' | 'name' | 'mode'>
 type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 type Items = AsyncIterable<readonly unknown[]>
 
-/** So many ids a request: the filter travels in the address, whose length the engine limits. */
+/** The filter is part of the URL, and Docker limits its length. */
 const batch = 40
-/** For more services than these, all tasks at once are less to ask than those of each batch. */
+/** With more services, one request for all tasks is cheaper than batches. */
 export const mostInBatches = 3 * batch
 const request = { path: '/tasks', about: 'the tasks' }
 
@@ -24,8 +24,8 @@ export const askAllTasks = (engine: Engine, signal: AbortSignal): Promise<Items>
 
 /**
  * The tasks of several services, each list by slot and newest first in it. GET /tasks with filter `service`.
- * A service without tasks has an empty list; one that is gone too.
- * @param most for more services, all tasks are asked for
+ * A service that has no tasks or no longer exists gets an empty list.
+ * @param maxBatched with more services than this, all tasks are requested at once
  */
 export async function listTasksOf(
   engine: Engine,
@@ -56,7 +56,7 @@ export async function servicesOn(
   return found
 }
 
-/** The same of an answer that is coming in. */
+/** Groups a streamed task list by service. */
 export async function tasksByService(
   answer: Items,
   services: ReadonlyMap<string, Named>,
@@ -79,7 +79,7 @@ export async function tasksByService(
   return found
 }
 
-/** The engine refuses the whole filter where one in it is gone: then halve it until that one stands alone. */
+/** Docker rejects the whole filter if one id no longer exists, so bisect the batch to isolate that id. */
 async function* inBatches(
   engine: Engine,
   by: 'service' | 'node',

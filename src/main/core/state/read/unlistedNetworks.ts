@@ -1,11 +1,11 @@
-// Networks that services are on and GET /networks leaves out: `host` and `bridge`, which the swarm has under ids of its own
-// beside those of each engine.
+// Resolves networks that services use but GET /networks omits. `host` and `bridge` have swarm-level ids that
+// differ from their ids on each node.
 import type { Engine } from '../../docker/engine.ts'
 import { askJson } from '../../docker/ask.ts'
 
 /**
- * GET /networks/{id}, once each. Those that cannot be had are left out: what rests on their names can do with their ids.
- * @param ids may name one more than once
+ * One GET /networks/{id} per network. Unreadable networks are omitted, because callers can fall back to the id.
+ * @param ids may contain duplicates
  * @throws AppError `cancelled`
  */
 export async function unlistedNetworks<T>(

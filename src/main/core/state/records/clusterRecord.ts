@@ -1,4 +1,4 @@
-// GET /info and GET /swarm, and how they become a ClusterInfo or the error that says why there is no cluster to show.
+// Parses GET /info and GET /swarm into a ClusterInfo, or into an error if the swarm cannot be read.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { noQuorum } from '../../docker/swarmError.ts'
@@ -38,18 +38,17 @@ const swarmRecord = z.object({
   DataPathPort: whole,
 })
 
-/** How an engine words it that too few managers answer. */
 export const saysNoQuorum = (words: string): boolean =>
   /does not have a leader|too few managers|no elected primary|quorum/i.test(words)
 
 /**
- * Whether GET /info shows a manager of a working swarm.
+ * Checks that GET /info describes a manager of a working swarm.
  * @throws AppError `swarm.none`, `swarm.locked`, `swarm.notManager`, `swarm.noQuorum`, `engine.failed`
  */
 export function checkManager(rawInfo: unknown): void {
-  const info = parseRecord(infoRecord, rawInfo, 'itself')
+  const info = parseRecord(infoRecord, rawInfo, 'the system information')
   const swarm = info.Swarm
-  const name = info.Name === '' ? 'This machine' : info.Name
+  const name = info.Name === '' ? 'This host' : info.Name
   const words = swarm?.Error ?? ''
   const expired = expiredInWords(words)
   switch (swarm?.LocalNodeState) {
@@ -57,20 +56,20 @@ export function checkManager(rawInfo: unknown): void {
     case 'inactive':
       throw new AppError('swarm.none', `${name} is not part of a swarm.`)
     case 'locked':
-      throw new AppError('swarm.locked', `The swarm on ${name} is locked since its engine started.`)
+      throw new AppError('swarm.locked', `The swarm on ${name} has been locked since Docker started.`)
     case 'error':
     case 'pending':
       if (saysNoQuorum(words) || /deadline exceeded/i.test(words)) throw noQuorum(words)
       if (expired !== null) {
-        throw new AppError('engine.failed', `${name} takes no part in its swarm. ${expired}.`, {
-          hint: 'If that clock is wrong, set it and restart the engine. Otherwise this node leaves by force and joins again; where no manager leads any more, one of them forces a new cluster.',
+        throw new AppError('engine.failed', `${name} cannot participate in its swarm. ${expired}.`, {
+          hint: 'If the clock is wrong, correct it and restart Docker. Otherwise, force the node to leave the swarm and join it again. If the swarm has no leader, force a new cluster on one of the managers.',
         })
       }
       throw new AppError(
         'engine.failed',
         swarm.LocalNodeState === 'pending'
           ? `${name} is still ${swarm.ControlAvailable ? 'starting as a manager of' : 'joining'} its swarm${words === '' ? '' : `: ${words}`}.`
-          : `The swarm on ${name} does not run: ${words === '' ? 'its engine gives no reason' : words}.`,
+          : `The swarm on ${name} is not running: ${words === '' ? 'Docker gave no reason' : words}.`,
       )
     case 'active':
       if (!swarm.ControlAvailable) {
@@ -87,26 +86,29 @@ export function checkManager(rawInfo: unknown): void {
   }
 }
 
-/** Clocks that are no further apart agree: an answer takes its time, too. Seconds. */
+/** Smaller differences are ignored, because request latency can cause them. */
 const clocksAgree = 5
 
-/** As `clockAhead` has it. @param readAt when the engine told its time, by this machine's clock; milliseconds */
+/** @param readAt the local time at which Docker reported `systemTime`, in milliseconds */
 function secondsAhead(systemTime: string, readAt: number): number {
   const ahead = (Date.parse(systemTime) - readAt) / 1000
-  // In steps, so that it stays the same from one reading to the next.
+  // Round to steps, so that the value is stable between polls.
   return Number.isNaN(ahead) || Math.abs(ahead) < clocksAgree
     ? 0
     : Math.round(ahead / clocksAgree) * clocksAgree
 }
 
-/** @param rawInfo GET /info @param rawSwarm GET /swarm @param apiVersion as spoken, as in `1.41` @param readAt as above */
+/**
+ * @param apiVersion the negotiated version, such as `1.41`
+ * @param readAt the local time of GET /info, in milliseconds
+ */
 export function normalizeClusterInfo(
   rawInfo: unknown,
   rawSwarm: unknown,
   apiVersion: string,
   readAt: number,
 ): ClusterInfo {
-  const info = parseRecord(infoRecord, rawInfo, 'itself')
+  const info = parseRecord(infoRecord, rawInfo, 'the system information')
   const swarm = parseRecord(swarmRecord, rawSwarm, 'the swarm')
   return {
     swarmId: swarm.ID,

@@ -1,4 +1,4 @@
-// An event as GET /events answers it, and how it becomes a SwarmEvent in words.
+// Parses an event from GET /events into a SwarmEvent.
 import { z } from 'zod'
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import { eventInWords } from '../eventInWords.ts'
@@ -18,14 +18,14 @@ const eventType = oneOf(['service', 'node', 'secret', 'config', 'network', 'othe
 const idOf = (...parts: readonly [timeNano: number, type: string, action: string, actorId: string]): string =>
   parts.join('-')
 
-/** The id of the event that a change of an object has. @param time when that was, as the object says: to the nanosecond */
+/** The id that the event for an object change would have. @param time the object's nanosecond timestamp */
 export function eventId(time: string, type: string, action: string, actorId: string): string {
   const [, fraction = ''] = /\.(\d+)/.exec(time) ?? []
   const seconds = Math.floor(Date.parse(time) / 1000)
   return idOf(Number(`${seconds}${fraction.slice(0, 9).padEnd(9, '0')}`), type, action, actorId)
 }
 
-/** One line of GET /events. `scope` tells the swarm's own from those of this engine alone. */
+/** `scope` distinguishes swarm events from events that are local to this engine. */
 export function normalizeEvent(raw: unknown): SwarmEvent & { readonly scope: string } {
   const record = parseRecord(eventRecord, raw, 'an event')
   const actorId = record.Actor?.ID ?? ''

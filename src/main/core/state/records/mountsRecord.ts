@@ -1,4 +1,4 @@
-// The mounts of a task template, read tolerantly, and what of its data they leave on a node.
+// Parses a task template's mounts leniently, and determines which data they store on a node.
 import { z } from 'zod'
 import type { ServiceData } from '../../../../shared/model/service.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
@@ -8,7 +8,7 @@ const text = z
   .nullish()
   .transform((value) => value ?? '')
 
-/** `ContainerSpec.Mounts`; one without a source is an anonymous volume and left out. */
+/** `ContainerSpec.Mounts`, without anonymous volumes (mounts that have no source). */
 export const mountsRecord = z
   .array(
     z.object({
@@ -60,6 +60,6 @@ export function dataIn(mounts: Mounts): ServiceData {
   }
 }
 
-/** Sockets, and what kernel and system lay out on each machine: nobody's data, and there wherever a task goes. */
+/** Sockets and system paths exist on every node and hold no user data. */
 const isOnEveryNode = (path: string): boolean =>
   /\.sock$|^\/(?:proc|sys|dev|run|var\/run|lib\/modules|etc\/(?:localtime|timezone))(?:\/|$)/.test(path)

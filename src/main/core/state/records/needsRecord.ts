@@ -1,9 +1,9 @@
-// What a task asks of a node, as its template says it; and generic resources, which nodes and templates tell alike.
+// Parses a task's placement requirements, and generic resources, which nodes and task templates both list.
 import { z } from 'zod'
 import type { TaskNeeds } from '../../../../shared/model/service.ts'
 import { list, text, whole } from '../../docker/fields.ts'
 
-/** How many of each kind. A named one, such as a single GPU by its UUID, counts as one. */
+/** Counts by kind. A named resource, such as a GPU with a UUID, counts as one. */
 export const genericResources = list(
   z.object({
     DiscreteResourceSpec: z.object({ Kind: text, Value: whole }).nullish(),
@@ -18,7 +18,7 @@ export const genericResources = list(
   return Object.fromEntries(amounts)
 })
 
-/** Of a spec's TaskTemplate; one that is left out needs nothing. */
+/** Parses a TaskTemplate. A missing template has no requirements. */
 export const needsRecord = z
   .object({
     ContainerSpec: z
@@ -56,7 +56,7 @@ export const needsRecord = z
       memoryBytes: reserved?.MemoryBytes ?? 0,
       generic: reserved?.GenericResources ?? {},
       maxPerNode: template?.Placement?.MaxReplicas ?? 0,
-      // Variants of one processor are told apart by nobody who places tasks.
+      // The scheduler ignores CPU variants.
       platforms: [
         ...new Set((template?.Placement?.Platforms ?? []).map((each) => `${each.OS}/${each.Architecture}`)),
       ],

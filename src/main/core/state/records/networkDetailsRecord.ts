@@ -1,4 +1,4 @@
-// What GET /networks/{id}?verbose=true says beyond the list, on the manager and on each node.
+// Parses the extra fields of GET /networks/{id}?verbose=true, from the manager or from any node.
 import { z } from 'zod'
 import type { NetworkDetails } from '../../../../shared/model/network.ts'
 import { flag, labelMap, list, parseRecord, text } from '../../docker/fields.ts'
@@ -48,7 +48,7 @@ const settingsRecord = z.object({
   IPAM: z.object({ Driver: text, Config: list(z.object({ AuxiliaryAddresses: labelMap })) }).nullish(),
 })
 
-/** Whether it has settings that `network.create` does not know: those of another network, reserved addresses, an IPAM plugin. */
+/** `network.create` does not support `--config-from`, auxiliary addresses or IPAM plugins. */
 export function hasOtherSettings(raw: unknown): boolean {
   const { ConfigFrom, IPAM } = parseRecord(settingsRecord, raw, 'a network')
   const reserved = (IPAM?.Config ?? []).some((pool) => Object.keys(pool.AuxiliaryAddresses).length > 0)
@@ -61,13 +61,13 @@ const attachedRecord = z.object({
   Spec: z.object({
     Name: text,
     TaskTemplate: z.object({ Networks: attachment }).nullish(),
-    /** Where engines before 1.25 kept them. */
+    /** The location before API 1.25. */
     Networks: attachment,
   }),
   Endpoint: z.object({ VirtualIPs: list(z.object({ NetworkID: text, Addr: text })) }).nullish(),
 })
 
-/** The service, if it is on the network, which it names by id or by name; the ingress has those that publish through it. */
+/** Returns the service if it is attached by id or name. Ingress includes services that publish through it. */
 export function attachedService(
   network: { readonly id: string; readonly name: string },
   raw: unknown,

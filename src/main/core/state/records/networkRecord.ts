@@ -1,4 +1,3 @@
-// A network as GET /networks answers it, and how it becomes a Network.
 import { z } from 'zod'
 import type { Network } from '../../../../shared/model/network.ts'
 import { flag, labelMap, list, oneOf, parseRecord, stackOf, text } from '../../docker/fields.ts'
@@ -17,7 +16,7 @@ const networkRecord = z.object({
   IPAM: z.object({ Config: list(z.object({ Subnet: text })) }).nullish(),
 })
 
-/** One network of GET /networks. @throws AppError `engine.failed` where the answer is no network */
+/** Parses an entry of GET /networks. @throws AppError `engine.failed` if it is invalid */
 export function normalizeNetwork(raw: unknown): Network {
   const record = parseRecord(networkRecord, raw, 'a network')
   const encrypted = record.Options['encrypted']

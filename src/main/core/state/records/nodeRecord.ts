@@ -1,4 +1,3 @@
-// A node as GET /nodes answers it, and how it becomes a SwarmNode.
 import { z } from 'zod'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { labelMap, list, oneOf, parseRecord, text, version, whole } from '../../docker/fields.ts'
@@ -47,7 +46,7 @@ const nodeRecord = z.object({
     .nullish(),
 })
 
-/** One node of GET /nodes or GET /nodes/ID. @throws AppError `engine.failed` where the answer is no node */
+/** Parses a node from GET /nodes or GET /nodes/ID. @throws AppError `engine.failed` if it is invalid */
 export function normalizeNode(raw: unknown): SwarmNode {
   const record = parseRecord(nodeRecord, raw, 'a node')
   const { Description: description, Status: status, ManagerStatus: manager } = record

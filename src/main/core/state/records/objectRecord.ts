@@ -1,4 +1,4 @@
-// A secret or config as GET /secrets and GET /configs answer it, and what of a service's spec says that it uses one.
+// Parses secrets and configs, and the references to them in service specs.
 import { z } from 'zod'
 import type { ObjectKind, ObjectUser, SwarmObject } from '../../../../shared/model/swarmObject.ts'
 import { versionOf } from '../../../../shared/swarm/objectVersion.ts'
@@ -12,7 +12,7 @@ const objectRecord = z.object({
   Spec: z.object({ Name: text, Labels: labelMap, Data: text, Driver: driver, Templating: driver }),
 })
 
-/** One of GET /secrets or /configs, without who uses it. @throws AppError `engine.failed` where the answer is none */
+/** Parses an entry of GET /secrets or /configs. @throws AppError `engine.failed` if it is invalid */
 export function normalizeObject(kind: ObjectKind, raw: unknown): Omit<SwarmObject, 'users' | 'rollbacks'> {
   const { ID, CreatedAt, UpdatedAt, Spec } = parseRecord(objectRecord, raw, `a ${kind}`)
   return {
@@ -30,7 +30,7 @@ export function normalizeObject(kind: ObjectKind, raw: unknown): Omit<SwarmObjec
   }
 }
 
-/** What a config holds, base64 as the engine gave it. */
+/** The config's content, still base64-encoded. */
 export const configData = (raw: unknown): string => parseRecord(objectRecord, raw, 'a config').Spec.Data
 
 const file = z.object({ Name: text, UID: text, GID: text, Mode: whole }).nullish()
@@ -57,14 +57,14 @@ const usingRecord = z.object({
 })
 
 export interface ObjectUse {
-  /** Of the secret or config. */
+  /** The id of the secret or config. */
   readonly id: string
   readonly user: ObjectUser
-  /** As a rollback would have it. */
+  /** The reference is in the spec that a rollback would restore. */
   readonly isPast: boolean
 }
 
-/** What a service uses, and used before its last update. @param raw one of GET /services */
+/** The references in a service's current and previous spec. @param raw an entry of GET /services */
 export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[] {
   const { ID, Spec, PreviousSpec, UpdateStatus } = parseRecord(usingRecord, raw, 'a service')
   const paused = UpdateStatus?.State === 'paused'

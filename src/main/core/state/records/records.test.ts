@@ -1,5 +1,4 @@
-// Records are fed with real answers of Engine 20.10, captured from a swarm of three, and with variants that newer or older
-// engines send.
+// Uses real responses from a three-node swarm on Engine 20.10, and variants from newer and older versions.
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import { network } from '../../../../shared/model/network.ts'
@@ -44,8 +43,8 @@ const codeOf = (act: () => unknown): string => {
   return 'nothing'
 }
 
-describe('every captured answer', () => {
-  it('becomes a value of its model', () => {
+describe('every captured response', () => {
+  it('parses into a valid model', () => {
     for (const raw of nodes) swarmNode.parse(normalizeNode(raw))
     for (const raw of services) service.parse(normalizeService(raw))
     for (const raw of tasks) task.parse(normalizeTask(raw, names))
@@ -67,7 +66,7 @@ describe('a service', () => {
     expect(byName('read_con').constraints).toEqual(['node.labels.disk==ssd'])
   })
 
-  it('says what it needs of a node, and over what it is spread first', () => {
+  it('has its placement requirements and spread preferences', () => {
     expect(byName('read_gen').needs).toMatchObject({ generic: { gpu: 2 }, platforms: ['linux/amd64'] })
     const Preferences = [{ Spread: { SpreadDescriptor: 'node.labels.zone' } }]
     const TaskTemplate = { Placement: { Preferences }, LogDriver: { Name: 'loki' } }
@@ -77,7 +76,7 @@ describe('a service', () => {
     })
   })
 
-  it('that is a finished job is complete, whatever the engine goes on to desire', () => {
+  it('that is a finished job is complete, regardless of DesiredTasks', () => {
     expect(byName('read_job')).toMatchObject({
       mode: { kind: 'replicated-job', total: 3, concurrent: 2 },
       health: 'complete',
@@ -105,7 +104,7 @@ describe('a service', () => {
     })
   })
 
-  it('needs nothing but what is always there, and takes words it does not know', () => {
+  it('needs only the required fields, and tolerates unknown values', () => {
     const bare = {
       ID: 's1',
       Spec: { Name: 'x', TaskTemplate: { Runtime: 'wasm' } },
@@ -122,30 +121,30 @@ describe('a service', () => {
     expect(normalizeService(uncounted).mode).toEqual({ kind: 'replicated', replicas: 1 })
   })
 
-  it('tells a change by version or counts', () => {
+  it('has a fingerprint of its version and task counts', () => {
     const raw = { ID: 's1', Version: { Index: 7 }, ServiceStatus: { RunningTasks: 1, DesiredTasks: 2 } }
     expect(serviceHead(raw)).toEqual({ id: 's1', mark: '7/1/2/0' })
     expect(serviceHead({ ID: 's1' }).mark).toBe('0/0/0/0')
   })
 
-  it('that is none is refused with the field', () => {
+  it('is rejected if it is invalid', () => {
     expect(codeOf(() => normalizeService({ Spec: {} }))).toBe('engine.failed')
     expect(codeOf(() => normalizeService('nonsense'))).toBe('engine.failed')
   })
 })
 
 describe('a task', () => {
-  it('is named after its service and slot, or its node where it is global', () => {
+  it('is named after its service and slot, or after its node in a global service', () => {
     expect(tasksOf('read_web').every((each) => /^read_web\.[123]$/.test(each.name))).toBe(true)
     const global = tasksOf('read_global').map((each) => each.name)
     expect(global.sort()).toEqual(['read_global.node1', 'read_global.node2', 'read_global.node3'])
   })
 
-  it('of a job has slot 0, which the engine leaves out', () => {
+  it('of a job can have slot 0, which Docker omits', () => {
     expect(tasksOf('read_job').map((each) => each.slot)).toContain(0)
   })
 
-  it('keeps the engine’s error untouched and its exit code', () => {
+  it('keeps the exit code and the original Docker error', () => {
     expect(tasksOf('read_crash').find((each) => each.phase === 'failed')).toMatchObject({
       error: 'task: non-zero exit (3)',
       exitCode: 3,
@@ -159,7 +158,7 @@ describe('a task', () => {
     })
   })
 
-  it('with generic resources and without a status is read all the same', () => {
+  it('is parsed even with generic resources and no status', () => {
     const raw = {
       ID: 't1',
       ServiceID: byName('read_web').id,
@@ -175,7 +174,7 @@ describe('a task', () => {
 })
 
 describe('a node', () => {
-  it('is a manager or a worker with its machine', () => {
+  it('has its role and host details', () => {
     const [first] = nodes.map(normalizeNode).filter((each) => each.role === 'manager')
     expect(first).toMatchObject({
       hostname: 'node1',
@@ -186,7 +185,7 @@ describe('a node', () => {
     expect(first?.plugins).toContainEqual({ type: 'Network', name: 'overlay' })
   })
 
-  it('counts its generic resources, named ones one by one', () => {
+  it('counts its generic resources, with each named resource as one', () => {
     const named = (Value: string) => ({ NamedResourceSpec: { Kind: 'gpu', Value } })
     const GenericResources = [
       named('UUID1'),
@@ -219,12 +218,12 @@ describe('a network', () => {
     })
   })
 
-  it('is encrypted where the option is there, even empty', () => {
+  it('is encrypted if the option is present, even if it is empty', () => {
     expect(normalizeNetwork({ Id: 'n', Name: 'n', Options: { encrypted: '' } }).encrypted).toBe(true)
   })
 })
 
-describe('an event in words', () => {
+describe('an event', () => {
   const words = events.map(normalizeEvent).map(({ type, text, tone }) => `${type} ${text} (${tone})`)
   it.each([
     'service image set to registry.lab:5000/web:2.0 (busy)',
@@ -241,7 +240,7 @@ describe('an event in words', () => {
     'network created (ok)',
   ])('%s', (expected) => expect(words).toContain(expected))
 
-  it('tells a node that goes down and a manager out of reach', () => {
+  it('describes a down node and an unreachable manager', () => {
     const event = (attributes: object) =>
       normalizeEvent({ Type: 'node', Action: 'update', Actor: { ID: 'n1', Attributes: attributes } })
     expect(event({ name: 'node3', 'state.new': 'down', 'state.old': 'ready' })).toMatchObject({
@@ -250,11 +249,11 @@ describe('an event in words', () => {
       actorName: 'node3',
     })
     expect(event({ 'reachability.new': 'unreachable', 'role.new': 'manager' }).text).toBe(
-      'promoted to manager, is out of reach as manager',
+      'promoted to manager, is unreachable as manager',
     )
   })
 
-  it('has a time and an id of its own', () => {
+  it('has a time and a unique id', () => {
     const ids = new Set(events.map((raw) => normalizeEvent(raw).id))
     expect(ids.size).toBe(events.length)
     expect(normalizeEvent({ Type: 'service', Action: 'create', time: 1700000000 }).at).toBe(
@@ -265,7 +264,7 @@ describe('an event in words', () => {
 
 describe('the cluster', () => {
   const swarmState = (part: object) => ({ ...info, Swarm: { ...info.Swarm, ...part } })
-  it('is told by a manager', () => {
+  it('is read from a manager', () => {
     expect(() => checkManager(info)).not.toThrow()
     expect(normalizeClusterInfo(info, swarm, '1.41', Date.now())).toMatchObject({
       nodeName: 'node1',
@@ -279,7 +278,7 @@ describe('the cluster', () => {
     })
   })
 
-  it('tells how far its clock is from this machine’s, where that matters', () => {
+  it('reports clock skew above the tolerance', () => {
     const readAt = Date.parse('2026-01-31T10:00:00Z')
     const ahead = (SystemTime: string): number =>
       normalizeClusterInfo({ ...info, SystemTime }, swarm, '1.41', readAt).clockAhead
@@ -297,7 +296,7 @@ describe('the cluster', () => {
     ['engine.failed', { LocalNodeState: 'error', Error: 'x509: certificate has expired' }],
   ])('is %s', (code, part) => expect(codeOf(() => checkManager(swarmState(part)))).toBe(code))
 
-  it('of a worker names the managers to connect to', () => {
+  it('names the managers to connect to if the node is a worker', () => {
     const worker = swarmState({ ControlAvailable: false, RemoteManagers: [{ Addr: '10.77.0.11:2377' }] })
     expect(() => checkManager(worker)).toThrow(/managers are 10\.77\.0\.11:2377/)
   })

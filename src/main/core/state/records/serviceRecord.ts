@@ -1,4 +1,4 @@
-// A service as GET /services?status=true answers it, and how it becomes a Service (its reason comes from its tasks).
+// Parses a service from GET /services?status=true. Its `reason` is derived later, from its tasks.
 import { z } from 'zod'
 import { databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import type { DatabaseStorage } from '../../../../shared/model/databaseStorage.ts'
@@ -28,7 +28,7 @@ const portRecord = z.object({
 const attachments = list(z.object({ Target: text, Aliases: list(z.string()) }))
 const replicatedJob = z.object({ MaxConcurrent: whole.nullish(), TotalCompletions: whole.nullish() })
 
-/** Durations in nanoseconds; 0 leaves it to the image, then to the engine. */
+/** Durations are in nanoseconds. 0 means the image's value, or else Docker's default. */
 const healthCheck = z.object({
   Test: list(z.string()),
   Interval: whole,
@@ -69,14 +69,14 @@ const serviceRecord = z.object({
       .nullish(),
     Mode: z
       .object({
-        // Left out means one, not none.
+        // Defaults to 1, not 0.
         Replicated: z.object({ Replicas: z.number().nullish() }).nullish(),
         Global: z.object({}).nullish(),
         ReplicatedJob: replicatedJob.nullish(),
         GlobalJob: z.object({}).nullish(),
       })
       .nullish(),
-    /** Where engines before 1.25 kept them; still there on old services. */
+    /** The location before API 1.25. Old services still use it. */
     Networks: attachments,
     EndpointSpec: z.object({ Ports: list(portRecord) }).nullish(),
   }),
@@ -95,7 +95,7 @@ const headRecord = z.object({
   ServiceStatus: z.object({ RunningTasks: whole, DesiredTasks: whole, CompletedTasks: whole }).nullish(),
 })
 
-/** What tells, before the whole is read, whether a service changed: its version and its counts. */
+/** Detects changes from the version and task counts, without parsing the whole service. */
 export function serviceHead(raw: unknown): { readonly id: string; readonly mark: string } {
   const record = parseRecord(headRecord, raw, 'a service')
   const counts = record.ServiceStatus
@@ -105,7 +105,7 @@ export function serviceHead(raw: unknown): { readonly id: string; readonly mark:
   }
 }
 
-/** One service of GET /services?status=true. @throws AppError `engine.failed` where the answer is no service */
+/** @throws AppError `engine.failed` if `raw` is not a valid service */
 export function normalizeService(raw: unknown): Service {
   const record = parseRecord(serviceRecord, raw, 'a service')
   const template = record.Spec.TaskTemplate
@@ -124,7 +124,7 @@ export function normalizeService(raw: unknown): Service {
     mode,
     restart: template?.RestartPolicy?.Condition ?? 'any',
     running,
-    // The engine goes on asking for MaxConcurrent tasks of a replicated job that is complete
+    // Docker keeps reporting MaxConcurrent desired tasks for a replicated job that has completed.
     desired:
       mode.kind === 'replicated-job'
         ? Math.max(0, Math.min(mode.concurrent, mode.total - completed))
@@ -173,7 +173,7 @@ function databaseIn({ Spec }: ServiceRecord, raw: unknown): { database?: Databas
   return database === null ? {} : { database }
 }
 
-/** The start period, then as many checks as may fail before the task is called unhealthy. */
+/** The start period, plus the time for enough failed checks to mark the task unhealthy. */
 function healthCheckMs(check: z.output<typeof healthCheck> | null | undefined): number {
   if (!check || check.Test[0] === 'NONE') return 0
   const interval = check.Interval || 30e9
@@ -192,7 +192,7 @@ function modeOf(record: ServiceRecord): ServiceMode {
   return { kind: 'replicated', replicas: mode?.Replicated?.Replicas ?? 1 }
 }
 
-/** `Endpoint` knows the ports the engine chose; until it is filled, what was asked for counts. */
+/** `Endpoint` has the ports that Docker assigned. Until it is filled in, use the ports from the spec. */
 function portsOf(record: ServiceRecord): PublishedPort[] {
   const chosen = record.Endpoint?.Ports ?? []
   const ports = chosen.length > 0 ? chosen : (record.Spec.EndpointSpec?.Ports ?? [])

@@ -1,4 +1,4 @@
-// A task as GET /tasks answers it, and how it becomes a Task. Its name needs its service and node, which it only refers to.
+// Parses a task from GET /tasks. The response has only service and node ids, so the caller supplies the names.
 import { z } from 'zod'
 import type { ServiceMode } from '../../../../shared/model/service.ts'
 import { taskState, type Task } from '../../../../shared/model/task.ts'
@@ -34,24 +34,23 @@ const taskRecord = z.object({
     .nullish(),
 })
 
-/** What a task's name is made of. */
 export interface TaskNames {
   readonly service: (id: string) => { readonly name: string; readonly mode: ServiceMode } | undefined
   readonly nodeName: (id: string) => string | undefined
-  /** Where left out, no node is taken for down. */
+  /** If omitted, all nodes are assumed to be up. */
   readonly isNodeDown?: (id: string) => boolean
-  /** One copy of a text that many tasks have, such as their image: a hundred thousand of them may be kept. */
+  /** Interns strings that many tasks repeat, such as the image, because 100,000 tasks may be in memory. */
   readonly shared?: (text: string) => string
 }
 
-/** One task of GET /tasks; null for one that belongs to no service. @throws AppError `engine.failed` where it is no task */
+/** Null if the task belongs to no service. @throws AppError `engine.failed` if `raw` is not a valid task */
 export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   const record = parseRecord(taskRecord, raw, 'a task')
   if (record.ServiceID === '') return null
   const service = names.service(record.ServiceID)
   const shared = names.shared ?? String
   const nodeId = record.NodeID === '' ? null : shared(record.NodeID)
-  // The engine leaves out slot 0, which only jobs have
+  // Docker omits slot 0, which only jobs use.
   const slot = service?.mode.kind === 'replicated-job' ? (record.Slot ?? 0) : (record.Slot ?? null)
   const status = record.Status
   const present = status?.State ?? 'new'
@@ -65,7 +64,7 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   return {
     id: record.ID,
     version: record.Version,
-    // Joined, it is kept as one string; from a template, as three.
+    // Saves memory: V8 stores the result of `join` as one string, but a template literal as three.
     name: place === null ? serviceName : [serviceName, place].join('.'),
     serviceId: shared(record.ServiceID),
     slot,
