@@ -1,4 +1,3 @@
-// For tests: a deploy as it was written down.
 import type { StackRevision } from '../../shared/model/stack.ts'
 import type { KeptRevision } from '../../main/features/stacks/revisionTable.ts'
 

@@ -1,11 +1,11 @@
-// Networks, secrets and configs that are there by the time a deploy creates them.
+// Objects that already exist when a deploy tries to create them.
 import { describe, expect, it } from 'vitest'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { applyObject, createNetwork } from './applyObjects.ts'
 
 const labels = { 'com.docker.stack.namespace': 'shop' }
 
-/** An engine that has the secret shop_key with this value, of the same stack. */
+/** A fake engine on which the same stack already has the secret shop_key with this value. */
 const engineWith = (data: string) =>
   fakeEngine(({ method, path, body }) => {
     if (path === '/secrets/create') {
@@ -20,9 +20,9 @@ const engineWith = (data: string) =>
   })
 
 it.each([
-  ['the same value is taken', 'bWluZQ==', 's1'],
-  ['another value is refused', 'dGhlaXJz', null],
-])('of a secret that someone else deployed meanwhile, %s', async (_, theirs, id) => {
+  ['the same value is accepted', 'bWluZQ==', 's1'],
+  ['a different value is rejected', 'dGhlaXJz', null],
+])('if someone else has just deployed the secret, %s', async (_, theirs, id) => {
   const fake = await engineWith(theirs)
   const body = { Name: 'shop_key', Labels: labels, Data: 'bWluZQ==' }
   const newName = { kind: 'secret', key: 'key', name: 'shop_key_v2' } as const
@@ -34,9 +34,9 @@ it.each([
   await fake.close()
 })
 
-describe('a network whose name is taken by now', () => {
+describe('creating a network whose name is taken', () => {
   const message = 'network with name shop_report already exists'
-  /** @param there the swarm's network of that name; null: only this machine has one */
+  /** @param existing the swarm network with that name, or null if only a node-local network has it */
   async function created(there: object | null): Promise<unknown> {
     const fake = await fakeEngine(({ method }) => {
       if (method === 'POST') return { status: 409, body: { message } }
@@ -49,11 +49,11 @@ describe('a network whose name is taken by now', () => {
     return ended
   }
 
-  it('is as asked where an earlier attempt made it, whose answer was lost', async () => {
+  it('succeeds if an earlier attempt created it but lost the response', async () => {
     expect(await created({ Name: 'shop_report', Labels: labels })).toBe(false)
   })
 
-  it('is refused in the engine’s own words where the swarm has none of that name', async () => {
+  it('fails with Docker’s message if no swarm network has that name', async () => {
     expect(await created(null)).toMatchObject({
       code: 'engine.conflict',
       message: expect.stringContaining(message),

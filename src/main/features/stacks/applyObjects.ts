@@ -1,4 +1,4 @@
-// Sends the networks, secrets and configs of a plan, and takes services away; each can be done again where the answer was lost.
+// Creates and removes the objects of a plan. Every request is safe to retry after a lost response.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
@@ -15,8 +15,8 @@ import { liveObject } from './liveStack.ts'
 const created = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 
 /**
- * POST /networks/create. One that this stack has by now is as asked. @returns whether it was created.
- * Errors: `engine.conflict`, the engine's own.
+ * Returns false if this stack already has the network.
+ * Errors: `engine.conflict`, or any Docker error.
  */
 export async function createNetwork(
   engine: Engine,
@@ -37,20 +37,24 @@ export async function createNetwork(
       { method: 'GET', path, query: { scope: 'swarm' }, about },
       signal,
     ).catch((missed: unknown) => {
-      // What has the name is no network of the swarm, but of this one machine.
+      // The name belongs to a network that is local to this node.
       const isLocal = missed instanceof AppError && missed.code === 'engine.notFound'
       throw isLocal ? swarmError(error, about) : missed
     })
     if (at(there, 'Labels', 'com.docker.stack.namespace') === stack) return false
-    throw new AppError('engine.conflict', `The network ${name} was created meanwhile.`, {
-      cause: error,
-    })
+    throw new AppError(
+      'engine.conflict',
+      `The network ${name} was created by someone else during the deploy.`,
+      {
+        cause: error,
+      },
+    )
   }
 }
 
 /**
- * POST /secrets/create, /configs/create, or …/{id}/update where it is there. @returns its id.
- * Errors: `engine.conflict` where its data is another than the live one: no engine changes that; `details.newName` settles it.
+ * Creates a secret or config, or updates it if it exists, and returns its ID.
+ * Errors: `engine.conflict` if the data differs, because it is immutable. `details.newName` suggests a new name.
  */
 export async function applyObject(
   engine: Engine,
@@ -69,12 +73,12 @@ export async function applyObject(
       if (!isTaken(error)) throw swarmError(error, about)
       there = await readObject(engine, kind, name, signal)
       if (there.stack !== stack) {
-        throw new AppError('engine.conflict', `The ${about} was created meanwhile.`, {
+        throw new AppError('engine.conflict', `The ${about} was created by someone else during the deploy.`, {
           cause: error,
         })
       }
-      // An earlier attempt whose answer was lost, or somebody who deploys the same stack with a value of their own: only
-      // the engine can compare the two, and does so on an update.
+      // Either an earlier attempt lost its response, or someone is deploying the same stack with another value.
+      // Only Docker can compare the two values, which it does on an update.
     }
   }
   const { id } = there
@@ -93,9 +97,9 @@ export async function applyObject(
       if (!/only updates to labels/i.test(said.message)) throw said
       throw new AppError(
         'engine.conflict',
-        `The value of ${about} is another than the live one, and Swarm cannot change it.`,
+        `The value of ${about} differs from the deployed value, and Swarm cannot change it.`,
         {
-          hint: 'Rotate it, or give it another name in the file (name: …), as with a version at its end.',
+          hint: 'Rotate it, or give it a new name in the file (name: …), for example with a version suffix.',
           ...(newName === undefined ? {} : { details: { newName } }),
           cause: error,
         },
@@ -116,7 +120,7 @@ async function readObject(
   )
 }
 
-/** DELETE of one of the swarm's objects; one that is gone already is as asked. */
+/** Succeeds if the object is already gone. */
 export async function removeObject(
   engine: Engine,
   kind: 'service' | 'network' | 'secret' | 'config',

@@ -1,4 +1,4 @@
-// An update that comes too late: the service has another version by the time it arrives.
+// Updates that fail with "out of sequence" because the service's version changed before they arrived.
 import { afterEach, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
@@ -16,8 +16,8 @@ let stand: FakeEngine | undefined
 afterEach(() => stand?.close())
 
 /**
- * Updates web:1, as the plan saw it at version 1, to `image`.
- * @param meanwhile what others made of it just before each update arrives, with the version
+ * Updates a service that was planned as web:1 at version 1 to `image`.
+ * @param concurrentUpdates the version and spec that someone else writes just before each request arrives
  */
 async function update(meanwhile: ReadonlyArray<readonly [number, Json]>, image = 'web:2') {
   const coming = [...meanwhile]
@@ -53,7 +53,7 @@ async function update(meanwhile: ReadonlyArray<readonly [number, Json]>, image =
   return { ended, versions }
 }
 
-it('is sent again with the version of now, as often as that moves, where the service is still as the plan saw it', async () => {
+it('retries with the current version while the spec is unchanged', async () => {
   const { ended, versions } = await update([
     [2, spec('web:1')],
     [3, spec('web:1')],
@@ -62,7 +62,7 @@ it('is sent again with the version of now, as often as that moves, where the ser
   expect(versions).toEqual(['1', '2', '3'])
 })
 
-it('is not sent over what somebody else changed meanwhile, which is named', async () => {
+it('reports a concurrent change instead of overwriting it', async () => {
   const { ended, versions } = await update([[2, spec('web:1', 5)]])
   expect(ended).toMatchObject({
     code: 'engine.conflict',
@@ -71,18 +71,18 @@ it('is not sent over what somebody else changed meanwhile, which is named', asyn
   expect(versions).toEqual(['1'])
 })
 
-it('is not sent again where it was carried out, and only its answer was lost', async () => {
+it('does not retry if the update was applied and only the response was lost', async () => {
   const { ended, versions } = await update([[2, spec('web:2')]])
   expect(ended).toEqual({ id: 'id-web', warnings: [] })
   expect(versions).toEqual(['1'])
 })
 
-it('is sent again where the plan saw what it asks for: a job runs anew, or a login is renewed', async () => {
+it('retries an update with an identical spec, which reruns a job or renews credentials', async () => {
   const { versions } = await update([[2, spec('web:1')]], 'web:1')
   expect(versions).toEqual(['1', '2'])
 })
 
-it('is given up where the version moves on each time', async () => {
+it('gives up if the version changes on every attempt', async () => {
   const { ended, versions } = await update(
     Array.from({ length: 20 }, (_, index) => [index + 2, spec('web:1')] as const),
   )
@@ -94,6 +94,6 @@ it.each([
   ['service shop_report already exists', true],
   ['name conflicts with an existing object: service shop_web already exists', true],
   ["port '80' is already in use by service 'shop_web' (id-web) as an ingress port", false],
-])('“%s” tells of a name that is taken: %s', (said, taken) => {
+])('“%s” is a name conflict: %s', (said, taken) => {
   expect(isTaken(new Error(`rpc error: code = AlreadyExists desc = ${said}`))).toBe(taken)
 })

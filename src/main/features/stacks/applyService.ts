@@ -1,4 +1,4 @@
-// Sends one service of a plan, able to be done again after an attempt whose answer was lost.
+// Creates or updates one service of a plan. Safe to retry after a lost response.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { withObjectIds, type ObjectIds } from '../../core/compose/convert/fileObjects.ts'
@@ -18,9 +18,9 @@ import { liveService, type LiveService } from './liveStack.ts'
 export interface Sending {
   readonly wanted: WantedService
   readonly ids: ObjectIds
-  /** X-Registry-Auth; undefined: the service keeps the login it has, but for its own registry only. */
+  /** X-Registry-Auth. If undefined, the service keeps its credentials, provided its registry stays the same. */
   readonly registryAuth: string | undefined
-  /** Read anew: the stack's own may just have been made. */
+  /** Reads the current list, because the deploy may have just created the stack's networks. */
   readonly networks: () => Promise<NetworkNames>
 }
 
@@ -36,7 +36,7 @@ const answer = z.looseObject({
 })
 const attempts = 6
 
-/** POST /services/create or /services/{id}/update. Errors: `engine.conflict` where somebody changed it since the plan. */
+/** Errors: `engine.conflict` if someone changed the service after the plan was created. */
 export function applyService(engine: Engine, sending: Sending, signal: AbortSignal): Promise<Sent> {
   const { wanted } = sending
   return wanted.live === null ? create(engine, sending, signal) : update(engine, sending, wanted.live, signal)
@@ -56,9 +56,11 @@ async function create(engine: Engine, sending: Sending, signal: AbortSignal): Pr
   } catch (error) {
     if (!isTaken(error)) throw swarmError(error, `service ${wanted.name}`)
     const live = await readService(engine, wanted.name, signal)
-    // An earlier attempt whose answer was lost, or somebody who deploys the same.
+    // Either an earlier attempt lost its response, or someone else deployed the same spec.
     if (isAsWanted(live, body, await sending.networks())) return { id: live.id, warnings: [] }
-    throw new AppError('engine.conflict', `${wanted.name} was created meanwhile.`, { cause: error })
+    throw new AppError('engine.conflict', `${wanted.name} was created by someone else during the deploy.`, {
+      cause: error,
+    })
   }
 }
 
@@ -99,17 +101,17 @@ async function update(
   }
 }
 
-/** Errors: `engine.conflict` naming what differs from what the plan saw. */
+/** Errors: `engine.conflict`, which lists the fields that changed after the plan was created. */
 export function refuseIfChanged(seen: LiveService, live: LiveService, networks: NetworkNames): void {
   const [before, now] = [canonical(seen.spec, networks), canonical(live.spec, networks)]
   if (stable(before) === stable(now)) return
   const { fields } = fieldDiff(serviceFields(before), serviceFields(now), undefined)
-  // An empty list in place of none, as the docker CLI leaves it: a plan calls that unchanged, too.
+  // The Docker CLI may replace a missing list with an empty one. Plans do not count that as a change either.
   if (fields.length === 0) return
-  // By name only: a value may hold a password, as a command line does, and this is written to the audit log.
+  // Report only field names: this goes to the audit log, and a value such as a command may contain a password.
   const changes = fields.map(({ name }) => name)
   throw new AppError('engine.conflict', `${live.name} changed since the plan was made: ${listed(changes)}.`, {
-    hint: 'Make the plan again to see what deploying does now.',
+    hint: 'Create a new plan to see what the deploy would change now.',
     details: { service: live.name, changes },
   })
 }
@@ -124,5 +126,5 @@ async function readService(engine: Engine, reference: string, signal: AbortSigna
   )
 }
 
-/** Whether the engine refuses a name that is there. Of a port it says `is already in use by service …`. */
+/** Does not match port conflicts, which Docker reports as `is already in use by service …`. */
 export const isTaken = (error: unknown): boolean => /already exists|name conflicts/i.test(engineWords(error))

@@ -24,7 +24,7 @@ function sent(number: number, year: number) {
   return { revision: { ...revision, at }, document, variables: { KEY: `v${number}` }, marks: { id: 'mark' } }
 }
 
-test('revisions arrive once, with their numbers, variables and marks', async () => {
+test('imports each revision once, with its number, variables and fingerprints', async () => {
   const stacks = host()
   const all = [sent(7, 2001), sent(8, 2002)]
   expect([await takeRevisions(stacks, 'swarm', all), await takeRevisions(stacks, 'swarm', all)]).toEqual([
@@ -37,7 +37,7 @@ test('revisions arrive once, with their numbers, variables and marks', async () 
   ])
 })
 
-test('what the host deployed later stays its newest, and what came after that is appended', async () => {
+test('imports only revisions that are newer than the host’s last deploy', async () => {
   const stacks = host()
   const { document } = sent(0, 2000)
   const own = stacks.revisions.add('swarm', { stack: 'shop', who: 'a rule', via: 'rest', document })

@@ -1,4 +1,5 @@
-// Revisions on their way to another Swarmdeck: with their sealed variables and marks opened here, and sealed again there.
+// Transfers revisions to another Swarmdeck. Their variables and secret fingerprints are decrypted here and
+// encrypted again there.
 import { AppError } from '../../../shared/errors.ts'
 import type { CarriedRevision } from '../../../shared/model/alwaysOn.ts'
 import { revisionDocument, type KeptRevision } from './revisionTable.ts'
@@ -6,7 +7,7 @@ import type { StackTools } from './stackTools.ts'
 
 export type KeptStacks = Pick<StackTools, 'revisions' | 'variables' | 'marks'>
 
-/** Holds secrets: only for the link to the other Swarmdeck. */
+/** The result contains secrets. Send it only over the connection to the other Swarmdeck. */
 export const carried = (
   { revision, document }: KeptRevision,
   { variables, marks }: KeptStacks,
@@ -18,8 +19,9 @@ export const carried = (
 })
 
 /**
- * Appends those that are newer than the history of their stack; nothing that is here changes. Errors: `input.invalid`, `store.failed`.
- * @param given oldest first @returns how many were added
+ * Appends the revisions that are newer than their stack's history, and returns how many were added. Existing
+ * revisions never change. Errors: `input.invalid`, `store.failed`.
+ * @param incoming oldest first
  */
 export async function takeRevisions(
   { revisions, variables, marks }: KeptStacks,
@@ -38,7 +40,7 @@ export async function takeRevisions(
         },
       )
     if (revisions.get(revision.id) !== null) continue
-    // Sealed first: a rule may deploy from the revision as soon as it is there.
+    // Store the secrets first, because a rule may deploy the revision as soon as it exists.
     await variables.keep(revision.id, rest.variables)
     await marks.keep(revision.id, rest.marks)
     const dropped = revisions.adopt(swarmId, { revision, document })

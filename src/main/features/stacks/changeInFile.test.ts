@@ -36,7 +36,7 @@ function changed(...changes: readonly unknown[]): string {
     profiles: [],
   }
   const { file } = loadStack(source)
-  if (file === null) throw new Error('The file of the test cannot be read.')
+  if (file === null) throw new Error('The test file cannot be loaded.')
   const requests = stackRequests(file, 'shop', '1.51')
   const before = rawSpec.parse({ ...requests.services[0]?.spec, Name: 'shop_api' })
   const names = { networks: [], secrets: [], configs: [] }
@@ -55,7 +55,7 @@ function changed(...changes: readonly unknown[]): string {
   return changedFile(source, live, [before, rawSpec.parse(after)]).after
 }
 
-test('only what changed is written anew, with comments, quotes and lists as they were', () => {
+test('rewrites only changed values, and preserves comments, quotes and lists', () => {
   const api = `    image: 'shop/api:2.14.0' # see the release notes
     environment:
       - PAY_TIMEOUT=4000
@@ -86,7 +86,7 @@ test('only what changed is written anew, with comments, quotes and lists as they
   ).toBe(expected)
 })
 
-test('neither what a variable says is overwritten, nor a password written into the file', () => {
+test('does not overwrite a variable reference or write a password to the file', () => {
   expect(() => changed({ field: 'env', name: 'DB', to: 'other' })).toThrow(/the variable DB_ADDRESS/)
   expect(() => changed({ field: 'env', name: 'DB_PASSWORD', to: 'hush' })).toThrow(/^(?!.*hush).*DB_PASSWORD/)
 })

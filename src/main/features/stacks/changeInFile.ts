@@ -1,4 +1,4 @@
-// A change to a running service, written into the files that its stack was deployed from: their comments, order and form stay.
+// Writes a change to a running service back to its stack's files, preserving comments, order and formatting.
 import { isAlias, isMap, isScalar, isSeq, Scalar, YAMLMap, type Node } from 'yaml'
 import { AppError } from '../../../shared/errors.ts'
 import { at, listOf, textOf as stringOf } from '../../../shared/util/json.ts'
@@ -38,7 +38,6 @@ import type { KeptRevision } from './revisionTable.ts'
 import type { StackActionTools } from './tools.ts'
 
 export interface FileChange {
-  /** The file that changes. */
   readonly path: string
   readonly now: string
   readonly after: string
@@ -50,7 +49,7 @@ interface SourceChange extends FileChange {
 }
 
 interface Known extends SourceChange {
-  /** Whose files they are. */
+  /** The revision that the files come from. */
   readonly from: KeptRevision
   readonly swarmId: string
   readonly networks: ReadonlyMap<string, string>
@@ -58,7 +57,7 @@ interface Known extends SourceChange {
 
 const imageLabel = 'deploy.labels.com.docker.stack.image'
 
-/** The files of the last deploy from here with the change, or what keeps it from being written into them. */
+/** Applies the change to the files of the last deploy, or returns an error that explains why it cannot. */
 export async function changeInStackFile(
   asked: Asked<StackActionTools>,
   specs: readonly [RawSpec, RawSpec],
@@ -67,7 +66,7 @@ export async function changeInStackFile(
     return await knownChange(asked, specs)
   } catch (error) {
     if (error instanceof AppError && error.code === 'stack.fileUnchanged') return error
-    if (error instanceof RangeError) return unchanged('Its aliases stand for too much.')
+    if (error instanceof RangeError) return unchanged('The file’s YAML aliases expand to too much data.')
     throw error
   }
 }
@@ -77,16 +76,18 @@ async function knownChange(
   [before, after]: readonly [RawSpec, RawSpec],
 ): Promise<Known> {
   const stack = stackOf(labelMap.parse(before['Labels']))
-  if (stack === null) throw unchanged(`${before.Name} is in no stack.`)
+  if (stack === null) throw unchanged(`${before.Name} is not part of a stack.`)
   const swarmId = (await tools.picture(signal)).info?.swarmId ?? ''
   const [from] = tools.stacks.revisions.list(swarmId, stack)
-  if (from === undefined) throw unchanged(`${stack} was not deployed from here, so its file is not known.`)
+  if (from === undefined)
+    throw unchanged(`${stack} was not deployed from this Swarmdeck, so its file is not available.`)
   const { number, outcome } = from.revision
-  // What a deploy left half done is no state to go on from; a single service that failed is.
+  // A partial deploy is not a safe base for changes, but a failed update of a single service is.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
-    throw unchanged(`Revision ${number} of ${stack} was not deployed to its end.`)
+    throw unchanged(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = sourceThen(from, tools.stacks)
-  if (source === null) throw unchanged(`The variables of revision ${number} of ${stack} are no longer known.`)
+  if (source === null)
+    throw unchanged(`The variables of revision ${number} of ${stack} are no longer available.`)
   const live = await readLiveStack(engine, { stack }, signal)
   const networks = new Map(live.networks.map(({ Id, Name }) => [Id, Name]))
   return { ...changedFile(source, live, [before, after]), from, swarmId, networks }
@@ -110,7 +111,7 @@ function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange
   )
 }
 
-/** Writes the changed files down as a revision, which ends as the update does. */
+/** Saves the changed files as a new revision, whose outcome will be that of the service update. */
 export async function keepChangedFile(
   { from, swarmId, networks, env, path, after: text }: Known,
   { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
@@ -119,7 +120,7 @@ export async function keepChangedFile(
   const { document, revision } = from
   const [was, is] = [before, after].map((spec) => digestsOf(serviceFields(canonical(spec, networks))))
   const own = new Map(Object.entries(document.digests[after.Name] ?? {}))
-  // What somebody had changed by hand before stays that.
+  // Update only the changed fields, so that earlier manual changes still count as drift.
   for (const field of new Set([...Object.keys(was ?? {}), ...Object.keys(is ?? {})])) {
     const now = is?.[field]
     if (now === was?.[field]) continue
@@ -164,13 +165,13 @@ export function changedFile(
     ([key, value]) => value !== known.get(key) && mayBeSecret(key, value),
   )
   if (secret !== undefined)
-    throw unchanged(`${secret[0]} may be a password, which is not written into a file.`, asVariable)
+    throw unchanged(`${secret[0]} may be a password, so it is not written to the file.`, asVariable)
   const written = [before, after].map((Spec) => {
     const services = [liveService.parse({ ID: before.Name, Spec })]
     return new YamlFile('', exportStack({ ...live, services }).source.files[0]?.text ?? '').root
   })
   const [was, is] = written.map((root) => root ?? new YAMLMap())
-  // Of several files the last one wins.
+  // Later Compose files override earlier ones.
   for (const { path, text } of source.compose
     .toReversed()
     .flatMap((each) => source.files.filter((file) => file.path === each && file.encoding === 'utf8'))) {
@@ -194,7 +195,10 @@ export function changedFile(
   throw unchanged(`The files of ${live.stack ?? ''} have no service ${name}.`)
 }
 
-/** Lines that did not change keep the blanks within them. @param same what the file comes out as without a change */
+/**
+ * Restores the original spacing of unchanged lines.
+ * @param reformatted the file as the YAML library prints it without any change
+ */
 function asWritten(text: string, same: string, after: string): string {
   const [was, is] = [text.split('\n'), same.split('\n')]
   const indent = (line: string): number => line.length - line.trimStart().length
@@ -209,9 +213,8 @@ function asWritten(text: string, same: string, after: string): string {
     .join('\n')
 }
 
-const asVariable = 'Give it its new value as a variable with the next deploy.'
+const asVariable = 'Set the new value as a variable in the next deploy.'
 
-/** The one service of an export. */
 const ofOnly = (root: YAMLMap): YAMLMap => {
   const service = mapIn(root, 'services')?.items[0]?.value
   return isMap(service) ? service : new YAMLMap()
@@ -221,7 +224,7 @@ const isNode = (value: unknown): value is Node => isScalar(value) || isMap(value
 const isSame = (one: unknown, other: unknown): boolean =>
   JSON.stringify(plainOf(one)) === JSON.stringify(plainOf(other))
 
-/** The value that a mapping has itself: what an alias or a merge key brings is written out there first. */
+/** Returns the value of a key. A value from an alias or merge key is first copied into the mapping. */
 function ownValue(file: YamlFile, map: YAMLMap, key: string): unknown {
   const own = pairOf(map, key)
   if (own !== undefined) {
@@ -234,7 +237,7 @@ function ownValue(file: YamlFile, map: YAMLMap, key: string): unknown {
   return inherited
 }
 
-/** Makes of a mapping what differs between two others. */
+/** Applies the difference between `previous` and `next` to a mapping in the file. */
 function write(file: YamlFile, own: YAMLMap, was: YAMLMap, is: YAMLMap): void {
   for (const key of new Set([...was.items, ...is.items].map((pair) => keyOf(pair.key)))) {
     const [before, after] = [valueOf(was, key), valueOf(is, key)]
@@ -252,7 +255,7 @@ function write(file: YamlFile, own: YAMLMap, was: YAMLMap, is: YAMLMap): void {
       refuseVariable(key, there)
       if (!isNode(after)) dropKey(own, key)
       else if (isScalar(there) && isScalar(after)) {
-        // Its comment stays, and its quotes where it had any.
+        // Change the node in place to preserve its comment and quotes.
         there.value = after.value
         if (there.type?.startsWith('QUOTE') !== true) there.type = after.type
       } else setKey(own, key, after)
@@ -260,10 +263,10 @@ function write(file: YamlFile, own: YAMLMap, was: YAMLMap, is: YAMLMap): void {
   }
 }
 
-/** Lists that mean something as a whole only. */
+/** Order matters in these lists, so they are replaced as a whole. */
 const ordered: ReadonlySet<string> = new Set(['command', 'entrypoint', 'test'])
 
-/** `KEY=value` each. */
+/** For lists of `KEY=value` strings. */
 function writePairs(items: unknown[], was: YAMLMap, is: YAMLMap): void {
   for (const key of new Set([...was.items, ...is.items].map((pair) => keyOf(pair.key)))) {
     const [before, after] = [valueOf(was, key), valueOf(is, key)]
@@ -289,7 +292,7 @@ function isSameTarget(one: unknown, other: unknown): boolean {
   return isSame(one, other) || (typeof first === 'string' && first === second)
 }
 
-/** Those that stay keep their place, comments and form. */
+/** Unchanged items keep their position, comments and formatting. */
 function writeItems(
   items: unknown[],
   was: readonly unknown[],
@@ -304,13 +307,13 @@ function writeItems(
   items.push(...added)
 }
 
-/** A value that the file takes from a variable is that variable's to change: it may be a password, or stand in many places. */
+/** Never overwrite a variable reference: the variable may be a password, or be used in several places. */
 function refuseVariable(key: string, node: unknown): void {
   const [, name = ''] = /(?<!\$)(?:\$\$)*\$\{?([A-Za-z_]\w*)/.exec(JSON.stringify(plainOf(node)) ?? '') ?? []
-  if (name !== '') throw unchanged(`${key} comes from the variable ${name} there.`, asVariable)
+  if (name !== '') throw unchanged(`In the file, ${key} comes from the variable ${name}.`, asVariable)
 }
 
-/** The files must ask for the change then, and for nothing else. */
+/** Checks that the edited files produce the requested change and no other. */
 function refuseOther(
   source: StackSource,
   { path, after: text }: FileChange,
@@ -349,7 +352,7 @@ function refuseOther(
       .fields.filter((each) => service !== name || !wanted.includes(each.name))
       .map((each) => each.name),
   )
-  if (missing.length > 0) throw unchanged(`${listed(missing)} cannot be changed there automatically.`)
+  if (missing.length > 0) throw unchanged(`${listed(missing)} cannot be changed in the file automatically.`)
   if (others.length > 0) throw unchanged(`The change would also alter ${listed(others)}.`)
 }
 

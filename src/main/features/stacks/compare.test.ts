@@ -1,4 +1,4 @@
-// What a plan says of a service: which fields differ, in whose words, and whether tasks restart for it.
+// How a plan compares a service: which fields differ, how they are shown, and whether tasks restart.
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { canonical } from '../services/canonical.ts'
@@ -34,7 +34,7 @@ const sent: Json = {
   EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8080, Protocol: 'tcp', PublishMode: 'ingress' }] },
   UpdateConfig: { Parallelism: 1, FailureAction: 'rollback', Order: 'stop-first' },
 }
-/** As the engine gives it back: ids for names, its own defaults, nothing where nothing is. */
+/** Docker returns a spec with IDs instead of names, with defaults added and with empty values omitted. */
 const given = [
   [['TaskTemplate', 'ContainerSpec', 'Isolation'], 'default'],
   [
@@ -62,31 +62,37 @@ const change = (wanted: Json, deployed?: Record<string, string>) =>
   serviceItem('shop_web', wanted, live(back), deployed, scene).item
 const container = ['TaskTemplate', 'ContainerSpec'] as const
 
-describe('a plan compares', () => {
-  it('what was sent with what the engine made of it as the same', () => {
+describe('comparing a service', () => {
+  it('treats the sent spec and Docker’s normalized spec as equal', () => {
     expect(canonical(back, networks)).toEqual(canonical(sent, networks))
     expect(change(sent)).toMatchObject({ verb: 'leave', fields: [], tasks: 0, restarts: false })
   })
 
   it.each([
-    ['a job', { runs: 3, running: 0 }, 2, 'It is a job, and runs again with each deploy'],
-    ['tasks that ended', { running: 1 }, 1, '1 of 2 tasks runs; those that ended start again'],
-    ['an update that stopped', { paused: true }, 2, 'Its last update stopped in the middle, and goes on'],
-  ])('and sends again what has %s, since that starts it', (_, standing, tasks, note) => {
+    ['a job', { runs: 3, running: 0 }, 2, 'Jobs run again on every deploy'],
+    ['exited tasks', { running: 1 }, 1, '1 of 2 tasks running; exited tasks will restart'],
+    ['a paused update', { paused: true }, 2, 'Its paused update will resume'],
+  ])('resends an unchanged service to restart %s', (_, standing, tasks, note) => {
     expect(serviceItem('shop_web', sent, live(back, standing), undefined, scene)).toMatchObject({
       changes: true,
       item: { verb: 'update', restarts: true, fields: [], tasks, note },
     })
   })
 
-  it('and sends again what needs another registry login, which restarts nothing', () => {
+  it('resends a service that needs new registry credentials, without a restart', () => {
     expect(serviceItem('shop_web', sent, live(back), undefined, scene, true)).toMatchObject({
       changes: true,
-      item: { verb: 'update', restarts: false, fields: [], tasks: 0, note: expect.stringContaining('login') },
+      item: {
+        verb: 'update',
+        restarts: false,
+        fields: [],
+        tasks: 0,
+        note: expect.stringContaining('credentials'),
+      },
     })
   })
 
-  it('and tells apart what only looks like nothing: no replicas, an empty label, an init that is off', () => {
+  it('distinguishes zero replicas, an empty label and init: false from unset values', () => {
     expect(change(set(sent, ['Mode', 'Replicated', 'Replicas'], 0)).fields).toMatchObject([
       { name: 'replicas', now: '2', after: '0' },
     ])
@@ -98,7 +104,7 @@ describe('a plan compares', () => {
     ])
   })
 
-  it('a missing number of replicas as one', () => {
+  it('treats a missing replica count as 1', () => {
     expect(canonical({ Mode: { Replicated: {} } }, networks)).toEqual(
       canonical({ Mode: { Replicated: { Replicas: 1 } } }, networks),
     )
@@ -107,30 +113,30 @@ describe('a plan compares', () => {
 
   it.each<[string, readonly string[], unknown, unknown]>([
     [
-      'a job of no said number, which runs once',
+      'a job without a completion count',
       ['Mode'],
       { ReplicatedJob: {} },
       { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
     ],
     [
-      'a protocol and a mode of publishing in other letters',
+      'the case of a protocol and a publish mode',
       ['EndpointSpec', 'Ports'],
       [{ TargetPort: 53, PublishedPort: 53, Protocol: 'UDP', PublishMode: 'Host' }],
       [{ TargetPort: 53, PublishedPort: 53, Protocol: 'udp', PublishMode: 'host' }],
     ],
     [
-      'the usual protocol in other letters',
+      'the case of the default protocol',
       ['EndpointSpec', 'Ports'],
       [{ TargetPort: 80, PublishedPort: 80, Protocol: 'TCP' }],
       [{ TargetPort: 80, PublishedPort: 80, Protocol: 'tcp', PublishMode: 'ingress' }],
     ],
     [
-      'a mount that says how closely host and container agree, which no swarm keeps',
+      'a mount’s consistency option, which Swarm drops',
       ['TaskTemplate', 'ContainerSpec', 'Mounts'],
       [{ Type: 'bind', Source: '/a', Target: '/a', Consistency: 'cached' }],
       [{ Type: 'bind', Source: '/a', Target: '/a' }],
     ],
-  ])('%s, as the same once the engine rewrote it', (_, path, asked, kept) => {
+  ])('sees no change after Docker normalizes %s', (_, path, asked, kept) => {
     const [wanted, now] = [set(sent, path, asked), live(set(back, path, kept))]
     const deployed = digestsOf(serviceFields(canonical(wanted, networks)))
     expect(serviceItem('shop_web', wanted, now, deployed, scene).item).toMatchObject({
@@ -141,19 +147,19 @@ describe('a plan compares', () => {
     expect(driftOf(serviceFields(canonical(now.spec, networks)), deployed)).toEqual([])
   })
 
-  it('a label that only reads like one of these word by word', () => {
+  it('does not normalize labels that are named like spec fields', () => {
     const labels = { Protocol: 'TCP', Consistency: 'cached' }
     expect(canonical({ Labels: labels }, networks)).toMatchObject({ Labels: labels })
   })
 
   it.each<[string, Json, { name: string; now: string | null; after: string | null }]>([
     [
-      'variables one by one',
+      'each variable separately',
       set(sent, [...container, 'Env'], ['EMPTY=', 'MODE=wild', 'DB_PASSWORD=hush']),
       { name: 'environment.MODE', now: 'calm', after: 'wild' },
     ],
     [
-      'limits in units',
+      'limits with units',
       set(sent, ['TaskTemplate', 'Resources', 'Limits', 'MemoryBytes'], 134217728),
       { name: 'resources.limits.memory', now: '64 MiB', after: '128 MiB' },
     ],
@@ -182,15 +188,15 @@ describe('a plan compares', () => {
       { name: 'networks.shop_front', now: 'as web', after: 'as api' },
     ],
     [
-      'what it has no word for',
+      'unknown fields by their API path',
       set(sent, [...container, 'Novel'], { Thing: 'on' }),
       { name: 'TaskTemplate.ContainerSpec.Novel.Thing', now: null, after: 'on' },
     ],
-  ])('%s', (_, wanted, field) => {
+  ])('shows %s', (_, wanted, field) => {
     expect(change(wanted).fields).toEqual([{ ...field, drift: false }])
   })
 
-  it('published ports', () => {
+  it('shows published ports', () => {
     const wanted = set(
       sent,
       ['EndpointSpec', 'Ports'],
@@ -202,7 +208,7 @@ describe('a plan compares', () => {
     ])
   })
 
-  it('values that may be passwords without showing either', () => {
+  it('hides both values of a possible password', () => {
     const wanted = set(sent, [...container, 'Env'], ['EMPTY=', 'MODE=calm', 'DB_PASSWORD=other'])
     const item = change(wanted)
     expect(item.fields).toEqual([
@@ -225,11 +231,11 @@ describe('tasks', () => {
     ['a constraint', set(sent, ['TaskTemplate', 'Placement', 'Constraints'], []), false, 0],
     ['more replicas', set(sent, ['Mode', 'Replicated', 'Replicas'], 5), false, 3],
     ['fewer replicas', set(sent, ['Mode', 'Replicated', 'Replicas'], 1), false, 0],
-  ])('of %s', (_, wanted, restarts, tasks) => {
+  ])('are counted when deploying %s', (_, wanted, restarts, tasks) => {
     expect(change(wanted)).toMatchObject({ verb: 'update', restarts, tasks })
   })
 
-  it('start where a service is new, one on each node that fits where it is global', () => {
+  it('are counted for a new service, with one per eligible node if it is global', () => {
     expect(serviceItem('a', sent, null, undefined, scene).item).toMatchObject({
       verb: 'create',
       tasks: 2,
@@ -243,7 +249,7 @@ describe('tasks', () => {
 describe('drift', () => {
   const deployed = digestsOf(serviceFields(canonical(sent, networks)))
 
-  it('is what is not as it was deployed, and only that', () => {
+  it('includes only fields that differ from the deployed spec', () => {
     const byHand = set(back, ['Mode', 'Replicated', 'Replicas'], 5)
     const wanted = set(sent, [...container, 'Env'], ['EMPTY=', 'MODE=wild', 'DB_PASSWORD=hush'])
     const now = serviceFields(canonical(byHand, networks))
@@ -256,14 +262,14 @@ describe('drift', () => {
     expect(driftOf(serviceFields(canonical(back, networks)), deployed)).toEqual([])
   })
 
-  it('is no restart by hand, before or after a deploy', () => {
+  it('ignores manual restarts before or after a deploy', () => {
     const restarted = (count: number) =>
       serviceFields(canonical(set(back, ['TaskTemplate', 'ForceUpdate'], count), networks))
     expect(driftOf(restarted(1), deployed)).toEqual([])
     expect(driftOf(restarted(3), digestsOf(restarted(2)))).toEqual([])
   })
 
-  it('is told without keeping any value', () => {
+  it('is detected without storing any values', () => {
     expect(JSON.stringify(deployed)).not.toMatch(/hush|calm/)
   })
 })

@@ -1,4 +1,3 @@
-// Two revisions compared by what they ask for, and what runs by what was deployed.
 import { describe, expect, it } from 'vitest'
 import { writtenAlike } from '../../core/compose/export/writtenAlike.ts'
 import { liveService, type LiveStack } from '../../core/compose/export/liveRecords.ts'
@@ -26,7 +25,7 @@ const asked = (...given: Parameters<typeof source>) => {
   return requests
 }
 
-describe('two revisions', () => {
+describe('comparing two revisions', () => {
   const first = `version: '3.8'
 services:
   web:
@@ -57,7 +56,7 @@ configs: { motd: { file: ./motd.txt } }
   const of = (name: string, kind = 'service') =>
     items.find((item) => item.name === `shop_${name}` && item.kind === kind)
 
-  it('differ by field, with the variables of then, and not by how they are written', () => {
+  it('compares fields with each revision’s variables, and ignores formatting', () => {
     const web = of('web')
     expect(web?.verb).toBe('update')
     expect(web?.fields.map(({ name, now, after }) => [name, now, after])).toEqual([
@@ -68,25 +67,25 @@ configs: { motd: { file: ./motd.txt } }
     expect(JSON.stringify(items)).not.toContain('second')
   })
 
-  it('name what only one of them has, and what is the same in both', () => {
+  it('lists added, removed and unchanged objects', () => {
     expect([of('old')?.verb, of('fresh')?.verb]).toEqual(['remove', 'create'])
     expect(of('data', 'volume')?.verb).toBe('create')
     expect(of('default', 'network')?.verb).toBe('leave')
   })
 
-  it('tell another content of a config, not the content', () => {
+  it('reports that a config changed without showing its content', () => {
     expect(of('motd', 'config')?.fields).toMatchObject([{ name: 'content', now: '2 B', after: '5 B' }])
     expect(JSON.stringify(items)).not.toContain('hello')
   })
 })
 
-describe('what runs', () => {
+describe('comparing the running stack with its files', () => {
   const text = "version: '3.8'\nservices: { web: { image: 'web:1.0', deploy: { replicas: 2 } } }\n"
   const [service] = asked(text).services
   const spec = service?.spec ?? {}
   const scaled = { ...spec, Name: 'shop_web', Mode: { Replicated: { Replicas: 5 } } }
 
-  it('is told with the live value and the one that was deployed', () => {
+  it('reports the live value and the deployed value', () => {
     const kept = revisionFixture(1, {
       digests: { shop_web: digestsOf(serviceFields(canonical(spec, new Map()))) },
     })
@@ -116,7 +115,7 @@ describe('what runs', () => {
     })
   })
 
-  it('and what files would make are written alike, so that only what differs does', () => {
+  it('formats both sides the same way, so only real differences show', () => {
     const live: LiveStack = {
       stack: 'shop',
       services: [liveService.parse({ ID: 's', Spec: scaled })],

@@ -1,4 +1,4 @@
-// What differs between what two revisions asked the swarm for, field by field, whatever their files look like. Pure.
+// Compares the specs that two revisions produce, field by field, regardless of how their files are written.
 import { preciseBytes } from '../../../shared/text/units.ts'
 import type { PlanItem, StackSource } from '../../../shared/model/stack.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
@@ -8,17 +8,17 @@ import { recordOf, stable, textOf } from '../../../shared/util/json.ts'
 import { networkFields } from './networkItems.ts'
 import { wantedVolumes } from './wantedVolumes.ts'
 
-/** Both are read as the newest engine would be asked: what a revision met then is in its plan. */
+/** Both revisions are converted for the latest API version. Each plan records what applied at deploy time. */
 const apiVersion = '1.51'
 const noNames: ReadonlyMap<string, string> = new Map()
 
-/** Null where its files no longer load. */
+/** Returns null if the files no longer load. */
 export function askedFor(source: StackSource, stack: string): StackRequests | null {
   const { file } = loadStack(source)
   return file === null ? null : stackRequests(file, stack, apiVersion)
 }
 
-/** `create`: only the right one has it; `remove`: only the left one. `now` and `after` of a field are left and right. */
+/** `create` means only in `right`, `remove` only in `left`. A field's `now` is from `left`, `after` from `right`. */
 export function compareRequests(left: StackRequests, right: StackRequests): PlanItem[] {
   const [a, b] = [thingsOf(left), thingsOf(right)]
   return [...new Set([...b.keys(), ...a.keys()])].flatMap((key) => {
@@ -82,7 +82,7 @@ function thingsOf(requests: StackRequests): ReadonlyMap<string, Thing> {
 
 const same = (shown: string): FieldValue => ({ shown, compare: shown })
 
-/** Of a config how much it holds; what a secret holds was not kept. */
+/** A config's content is shown as its size. A secret's content is not stored, so it cannot be compared. */
 function objectFields(kind: 'secret' | 'config', body: Json): Fields {
   const fields = new Map<string, FieldValue>(
     Object.entries(recordOf(body['Labels']))

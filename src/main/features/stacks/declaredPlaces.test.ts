@@ -1,4 +1,3 @@
-// Where in the files a finding about a network leads.
 import { expect, it } from 'vitest'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
@@ -21,7 +20,7 @@ const file: ComposeFile = {
   read: { bySecrets: new Set(), byOthers: new Set(), variables: new Set() },
 }
 
-it('is its declaration, and nowhere for the default one that no file declares', () => {
+it('finds the declaration of a network, and none for the implicit default network', () => {
   const placeOf = (item: string) => declaredPlace(file, source, 'shop', { kind: 'network', item })
   expect(placeOf('shop_back')).toMatchObject({ file: 'a.yml', line: 4, column: 3 })
   expect(placeOf('shop_default')).toBeNull()

@@ -1,4 +1,4 @@
-// Where the files declare networks, volumes, secrets and configs, so that a finding about one leads there.
+// Finds where a network, volume, secret or config is declared, so that a finding can link to that line.
 import type { ComposePlace, PlanFinding, StackSource } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import { engineName } from '../../core/compose/convert/converting.ts'
@@ -7,11 +7,11 @@ const sections = { network: 'networks', volume: 'volumes', secret: 'secrets', co
 type Declared = keyof typeof sections
 const isDeclared = (kind: PlanFinding['kind']): kind is Declared => kind !== undefined && kind in sections
 
-/** What the files call the thing that the engine knows by `name`. */
+/** Maps an object's Docker name back to its key in the Compose file. */
 export const keyIn = (file: ComposeFile, stack: string, kind: Declared, name: string): string | undefined =>
   Object.entries(file[sections[kind]]).find(([key, each]) => engineName(stack, key, each) === name)?.[0]
 
-/** Null for what is none of these, and for one that is written on one line with others. */
+/** Returns null for other kinds of object, and for declarations that share a line (flow style). */
 export function declaredPlace(
   file: ComposeFile,
   source: StackSource,

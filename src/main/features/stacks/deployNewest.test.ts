@@ -95,7 +95,7 @@ it('deploys images that only the nodes have, and says how to deploy new tags of 
   expect(await liveFile()).toContain('renamed')
 
   repository.commit('Update', { 'shop/compose.yml': compose('web:2-missing') })
-  await expect(runRule()).rejects.toMatchObject({ hint: expect.stringContaining('Resolve no image') })
+  await expect(runRule()).rejects.toMatchObject({ hint: expect.stringContaining('Do not resolve images') })
   await deployBranch('never')
   repository.commit('Update again', { 'shop/compose.yml': compose('web:3-missing') })
   await runRule()

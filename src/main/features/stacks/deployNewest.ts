@@ -1,4 +1,4 @@
-// Deploys the newest commit of a stack's repository without anybody looking at the plan: only where that is safe.
+// Deploys the newest commit of a stack's repository without a plan review, if that is safe.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
@@ -13,7 +13,10 @@ import type { StackActionTools } from './tools.ts'
 
 type Wish = ActionOf<'stack.deployNewest'>
 
-/** Errors: those of planning and deploying; `stack.blocked`, too, if a service would be removed or a rule must not deploy the plan. */
+/**
+ * Throws planning and deploy errors. Also throws `stack.blocked` if a service would be removed, or if a rule
+ * must not deploy the plan.
+ */
 export async function deployNewest(
   engine: Engine,
   action: Wish,
@@ -69,7 +72,7 @@ export async function deployNewest(
 }
 
 const stackRemoved = (stack: string): AppError =>
-  new AppError('engine.notFound', `${stack} has no services: somebody removed it.`, {
+  new AppError('engine.notFound', `${stack} has no services because it was removed.`, {
     hint: 'Deploy it from its history to bring it back.',
   })
 
@@ -77,21 +80,20 @@ function refuseRemovals({ stack, items }: StackPlan): void {
   const removed = items.filter(({ verb }) => verb === 'remove').map(({ name }) => name)
   if (removed.length === 0) return
   throw new AppError('stack.blocked', `The newest files of ${stack} would remove ${listed(removed)}.`, {
-    hint: 'Look at the plan, and deploy it by hand if that is right.',
+    hint: 'Review the plan, and deploy it manually if this is intended.',
   })
 }
 
-/** What somebody changed by hand and this deploy puts back. */
 const driftInWords = ({ items }: StackPlan): string[] =>
   items.flatMap(({ name, fields }) => {
     const changed = fields.filter(({ drift }) => drift)
     const words = changed.map(
-      (field) => `${field.name} was ${field.now ?? 'removed'}, is ${field.after ?? 'removed'} again`,
+      (field) => `${field.name} (${field.now ?? 'removed'} → ${field.after ?? 'removed'})`,
     )
-    return words.length === 0 ? [] : [`${name} was changed by hand: ${words.join('; ')}`]
+    return words.length === 0 ? [] : [`Reverted manual changes to ${name}: ${words.join('; ')}`]
   })
 
-/** Reads no repository: previews are made again every few seconds. */
+/** Does not read the repository, because previews refresh every few seconds. */
 export async function deployNewestPreview(
   { stack, from }: Wish,
   tools: StackActionTools,
@@ -101,7 +103,7 @@ export async function deployNewestPreview(
   const git = followedLocation(tools.stacks.revisions.list(info?.swarmId ?? '', stack), { stack, from })
   return {
     title: `Deploy the newest commit of ${stack}?`,
-    intro: `The newest files of ${git.ref === '' ? 'the default branch' : git.ref} are planned and deployed.`,
+    intro: `Plans and deploys the newest files from ${git.ref === '' ? 'the default branch' : git.ref}.`,
     consequences: [
       consequence('ok', 'Only services that the files change are updated.', ''),
       consequence('idle', 'Nothing is deployed if the files have errors or would remove a service.', ''),
@@ -110,6 +112,6 @@ export async function deployNewestPreview(
     confirm: `Deploy ${stack}`,
     destructive: false,
     typedName: null,
-    note: 'Can be undone by going back to the revision before.',
+    note: 'You can undo this by rolling back to the previous revision.',
   }
 }

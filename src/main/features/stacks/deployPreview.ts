@@ -1,4 +1,4 @@
-// What deploying a plan does, in short: the plan itself says it field by field.
+// Summarizes a plan for the confirmation dialog.
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
@@ -19,18 +19,18 @@ export async function deployPreview(
   const isRemoving = plan.items.some(({ verb }) => verb === 'remove')
   return {
     title: `Deploy ${plan.stack}?`,
-    intro: 'What the plan says is done in order; each service is followed until it runs as asked.',
+    intro: 'Applies the plan in order, and waits for each service to reach its desired state.',
     consequences: planConsequences(plan),
     dataRisks: plan.dataRisks,
     commands: plan.commands,
     confirm: `Deploy ${plan.stack}`,
     destructive: isRemoving,
     typedName: isRemoving && plan.revision === null ? plan.stack : null,
-    note: plan.revision === null ? null : `Can be undone by going back to revision ${plan.revision}.`,
+    note: plan.revision === null ? null : `You can undo this by rolling back to revision ${plan.revision}.`,
   }
 }
 
-/** Each kind of change once, with the names it is about. */
+/** One line for each kind of change, listing the affected objects. */
 export function planConsequences({ items, findings }: StackPlan): Consequence[] {
   const named = (verb: string, restarts?: boolean): string[] =>
     items
@@ -62,7 +62,7 @@ export function planConsequences({ items, findings }: StackPlan): Consequence[] 
     ),
     ...line('ok', named('update', false), 'changes in place', 'change in place'),
     ...line('bad', named('remove'), 'is removed', 'are removed'),
-    ...line('idle', stays, 'stays as it is', 'stay as they are'),
+    ...line('idle', stays, 'is unchanged', 'are unchanged'),
   ]
   const said = findings
     .filter(({ severity }) => severity !== 'note')

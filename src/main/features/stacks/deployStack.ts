@@ -1,4 +1,3 @@
-// Deploys a stack as its plan says.
 import { AppError } from '../../../shared/errors.ts'
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -14,7 +13,7 @@ import type { StackActionTools } from './tools.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
 
-/** Errors: `stack.planGone`, `stack.blocked`, `engine.conflict` where what the plan saw has changed since. */
+/** Errors: `stack.planGone`, `stack.blocked`, or `engine.conflict` if the stack changed after it was planned. */
 export async function deployStack(
   engine: Engine,
   action: DeployAction,
@@ -25,7 +24,6 @@ export async function deployStack(
   return deployHeld(engine, held, action, tools, signal)
 }
 
-/** The same for a plan that was just made. */
 export async function deployHeld(
   engine: Engine,
   held: HeldPlan,
@@ -66,7 +64,7 @@ export function blocked({ plan }: HeldPlan): AppError {
   })
 }
 
-/** What was there when the plan was made is what it rests on; who changed it since is not overwritten unseen. */
+/** Prevents a deploy from silently overwriting changes that were made after the plan was created. */
 function refuseIfMoved({ plan, services, removed }: HeldPlan, live: LiveSwarm): void {
   const names = networkNames(live.networks)
   for (const { name, live: seen } of [
@@ -76,9 +74,9 @@ function refuseIfMoved({ plan, services, removed }: HeldPlan, live: LiveSwarm): 
     const now = live.services.find((each) => each.name === name)
     if (seen !== null && now !== undefined && now.id === seen.id) refuseIfChanged(seen, now, names)
     else if (seen !== null || now !== undefined) {
-      const what = seen === null ? 'was created' : now === undefined ? 'was removed' : 'was made anew'
+      const what = seen === null ? 'was created' : now === undefined ? 'was removed' : 'was recreated'
       throw new AppError('engine.conflict', `${name} ${what} since the plan was made.`, {
-        hint: 'Make the plan again to see what deploying does now.',
+        hint: 'Create a new plan to see what the deploy would change now.',
         details: { service: name },
       })
     }
@@ -89,7 +87,7 @@ function refuseIfMoved({ plan, services, removed }: HeldPlan, live: LiveSwarm): 
     throw new AppError(
       'engine.conflict',
       `${listed(others.map(({ name }) => name))} appeared in the stack since the plan was made.`,
-      { hint: 'Make the plan again to see what deploying does now.' },
+      { hint: 'Create a new plan to see what the deploy would change now.' },
     )
   }
 }

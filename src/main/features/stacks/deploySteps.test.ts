@@ -1,4 +1,3 @@
-// How the parts of a plan are sent: ports that change hands, and what becomes of the others where one part is refused.
 import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, expect, it } from 'vitest'
 import { at } from '../../../shared/util/json.ts'
@@ -66,7 +65,7 @@ afterEach(async () => {
   for (const each of open.splice(0)) await each.close()
 })
 
-/** @param change what POST gets @param replicas of the services as they are listed, which have no task */
+/** @param replicas the replica count of the listed services, which never get tasks */
 async function deploy(
   services: readonly WantedService[],
   change: (request: FakeRequest) => FakeResponse | Promise<FakeResponse>,
@@ -94,7 +93,7 @@ async function deploy(
   const told = { onLogin: (id: string, login: string) => void given.push([id, login]) }
   let error: unknown = null
   try {
-    const nodeHost = async () => expect.fail('no node is asked')
+    const nodeHost = async () => expect.fail('unexpected node request')
     const logins = { logins: async () => 'known here', nodeHost }
     for await (const each of deploying(
       { ...held(services), listedNetworks },
@@ -109,12 +108,12 @@ async function deploy(
     error = thrown
   }
   const last = seen.at(-1)
-  if (last === undefined) throw new Error('nothing was seen')
+  if (last === undefined) throw new Error('the deploy reported no progress')
   return { last, error, fake, logins: given }
 }
 
-it('a port goes to another service only after the one that has it gave it up', async () => {
-  // As swarmkit does: the update is accepted, and its allocator takes the port away some moments later.
+it('moves a port to another service only after its owner has released it', async () => {
+  // Like SwarmKit, accept the update and release the port a moment later.
   let isTaken = true
   const { last, error, fake } = await deploy(
     [wanted('proxy', 80), wanted('web', null, 80)],
@@ -137,7 +136,7 @@ it('a port goes to another service only after the one that has it gave it up', a
   expect(sent[0]).toBe('/services/id-web/update')
 })
 
-it('after a refusal nothing more is sent, and what was under way is told as it ended', async () => {
+it('stops sending after an error, and reports the outcome of in-flight requests', async () => {
   let isSent = false
   const many = Array.from({ length: 8 }, (_, index) => wanted(`more${index}`, null))
   const services = [wanted('bad', null), wanted('slow', null), wanted('lost', null), ...many]
@@ -146,17 +145,17 @@ it('after a refusal nothing more is sent, and what was under way is told as it e
     if (name === 'lost') return { status: 500, body: { message: 'context deadline exceeded' } }
     await wait(100)
     if (name === 'bad') return { status: 400, body: { message: 'invalid mount' } }
-    // Longer than between two looks at the services.
+    // Longer than the service poll interval.
     if (name === 'slow') await wait(1500)
     if (name === 'slow') isSent = true
     return { status: 201, body: { ID: `id-${name}` } }
   })
   expect(isSent).toBe(true)
   expect(String(error)).toMatch(/invalid mount.*Applied: create slow, create more0/)
-  expect(String(error)).toContain('Not known whether applied: create lost. Not begun: create more')
+  expect(String(error)).toContain('Possibly applied: create lost. Not started: create more')
 })
 
-it('after a refusal nobody waits for services whose tasks do not run', async () => {
+it('stops waiting for tasks after an error', async () => {
   const services = [wanted('sick', null), wanted('bad', null)]
   const { last, error } = await deploy(
     services,
@@ -169,12 +168,12 @@ it('after a refusal nobody waits for services whose tasks do not run', async () 
   )
   expect(String(error)).toMatch(/invalid mount.*Applied: create sick\./)
   expect(last.steps).toMatchObject([
-    { title: 'Create sick', state: 'done', detail: expect.stringContaining('was not waited for') },
+    { title: 'Create sick', state: 'done', detail: expect.stringContaining('did not wait') },
     { title: 'Create bad', state: 'failed' },
   ])
 })
 
-it('a service that keeps its login is updated with the one of its spec, another gets the one known here', async () => {
+it('sends stored credentials unless the service keeps its own', async () => {
   const { fake, logins } = await deploy(
     [{ ...wanted('web', null, 80), keepsLogin: true }, wanted('mail', null, 81)],
     () => ({ body: {} }),
@@ -185,11 +184,11 @@ it('a service that keeps its login is updated with the one of its spec, another 
   }
   expect(sent('web')).toEqual([undefined, 'spec'])
   expect(sent('mail')).toEqual(['known here', null])
-  // By this a later plan tells whether the login changed since.
+  // Later plans use this to detect changed credentials.
   expect(logins).toEqual([['id-mail', 'known here']])
 })
 
-it('a login stays with its registry: a service whose image moves to another one gets an empty one', async () => {
+it('clears a service’s credentials if its image moves to another registry', async () => {
   const { fake, logins } = await deploy(
     [
       {
@@ -210,7 +209,7 @@ it('a login stays with its registry: a service whose image moves to another one 
   expect(logins).toEqual([['id-web', '']])
 })
 
-it('a network that is listed but that the swarm has just removed is created again', async () => {
+it('recreates a network that was just removed but is still listed', async () => {
   const network = { name: 'shop_default', key: 'default', body: { Driver: 'overlay' } }
   const { fake, error } = await deploy(
     [wanted('web', null)],
@@ -251,7 +250,7 @@ it('a failed job fails the deploy with its exit code, and shows while another se
   })
   open.push(fake)
   const tools = { engine: async () => fake.engine, state: () => emptyClusterState({ state: 'idle' }) }
-  const deps = { logins: async () => null, nodeHost: async () => expect.fail('no node is asked') }
+  const deps = { logins: async () => null, nodeHost: async () => expect.fail('unexpected node request') }
   const plan = held([wanted('job', null), wanted('web', null)])
   let last: StepSighting | undefined
   for await (last of deploying(plan, { secrets: {}, configs: {} }, deps, tools, new AbortController().signal))

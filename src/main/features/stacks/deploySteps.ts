@@ -1,5 +1,5 @@
-// The steps of a deploy, in the docker CLI's order: networks, secrets and configs, services, and what is pruned. What is safe
-// side by side goes side by side; each service is followed to convergence while the next ones are sent.
+// Deploys in the same order as the Docker CLI: networks, secrets and configs, services, then pruning.
+// Independent steps run in parallel, and each service is watched for convergence while later ones are sent.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepSighting, StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -30,9 +30,10 @@ import { inPortOrder, onceFree, portGivers } from './portHandover.ts'
 import type { Recorded } from './recorded.ts'
 
 /**
- * Takes the steps of a plan. After an error nothing more is sent; it says what was applied and what was not.
- * @param known ids of the swarm's secrets and configs by name
- * @param told of each secret and config that the engine took, and of the registry logins that services have
+ * Stops sending after the first error, and reports which steps were applied.
+ * @param existingIds IDs of the swarm's secrets and configs, by name
+ * @param callbacks called for each secret or config that Docker accepts, and when a service's registry
+ * credentials change
  */
 export function deploying(
   held: HeldPlan,
@@ -54,19 +55,19 @@ export function deploying(
   const removing = ({ id, name }: LiveService): Step =>
     requests.step(`Remove ${name}`, async (engine, limit) => {
       await removeObject(engine, 'service', id, name, limit)
-      return 'Removed; its tasks stop'
+      return 'Removed; its tasks are stopping'
     })
   const networking = (network: HeldPlan['networks'][number]): Step =>
     requests.step(`Create network ${network.name}`, async (engine, limit) => {
       await createNetwork(engine, network, plan.stack, limit)
       return ''
     })
-  /** A stack that was just removed: its network is still listed, and new services could not join it. */
+  /** Just after a stack is removed, Docker still lists its network, but new services cannot join it. */
   const checking = (network: HeldPlan['networks'][number]): Step =>
     requests.step(`Check network ${network.name}`, async (engine, limit) =>
       (await createNetwork(engine, network, plan.stack, limit))
-        ? 'It had just been removed: created again'
-        : 'It is there',
+        ? 'Recreated because it had just been removed'
+        : 'Already exists',
     )
   const applying = (object: WantedObject): Step => {
     const { kind, name, verb } = object
@@ -75,7 +76,7 @@ export function deploying(
       const id = await applyObject(engine, object, plan.stack, limit)
       ids[kind === 'secret' ? 'secrets' : 'configs'][name] = id
       told.onObject?.(object, id)
-      return verb === 'check' ? 'Its value is still the same' : ''
+      return verb === 'check' ? 'Value unchanged' : ''
     })
   }
   const filling = ({ node, ...fill }: NonNullable<HeldPlan['fills']>[number]): Step =>
@@ -100,11 +101,11 @@ export function deploying(
         })
         if (sent === null) return unanswered
         const { id, warnings } = sent.value
-        // Without one, a service that is there keeps its own, unless that is for another registry.
+        // If no credentials are sent, an existing service keeps its own, unless they are for another registry.
         const keepsOwn = live !== null && ownLoginOf(live, imageOf(spec)) === 'spec'
         if (login !== null || !keepsOwn) told.onLogin?.(id, login ?? '')
         const log = warnings.map((warning) => `${name}: ${warning}`)
-        yield { detail: 'Accepted by the engine', isAccepted: true, log }
+        yield { detail: 'Accepted by Docker', isAccepted: true, log }
         const end = yield* watch(
           around,
           stop,
@@ -113,7 +114,7 @@ export function deploying(
         if (end === null) return letGo
         const { state, detail } = end
         ends.set(name, end)
-        // It went back to the login of before, too.
+        // A rollback also restores the previous credentials.
         if (state === 'rolledBack') told.onLogin?.(id, '')
         return { state: state === 'converged' ? 'done' : 'failed', detail }
       },
@@ -150,7 +151,7 @@ export function deploying(
 
 type Ends = Map<string, Pick<Sighting, 'state' | 'detail' | 'exitCode'>>
 
-/** Each phase begins once all of the one before is done. */
+/** Each phase starts after every step of the previous phase has finished. */
 function inPhases(phases: ReadonlyArray<readonly Step[]>): Step[] {
   let before: readonly string[] = []
   return phases.flatMap((phase, at) => {
@@ -163,14 +164,14 @@ function inPhases(phases: ReadonlyArray<readonly Step[]>): Step[] {
 
 const unanswered: Outcome = {
   state: 'stopped',
-  step: { state: 'failed', detail: 'Stopped in the middle; whether it was carried out is not known' },
+  step: { state: 'failed', detail: 'Stopped before Docker responded; the change may have been applied' },
 }
 const letGo: Outcome = {
   state: 'stopped',
-  step: { state: 'done', detail: 'Accepted by the engine; whether its tasks run was not waited for' },
+  step: { state: 'done', detail: 'Accepted by Docker; did not wait for its tasks to start' },
 }
 
-/** What the engine made of a request: `unknown` where its answer was lost and it was not asked again. */
+/** `unknown` means that the response was lost and the request was not retried. */
 type Answer = 'not begun' | 'refused' | 'accepted' | 'unknown'
 
 class Request {
@@ -181,7 +182,7 @@ class Request {
     this.title = title
   }
 
-  /** Sends it, again once the link is back. @returns null where it was stopped before there was an answer */
+  /** Retries after a reconnect. Returns null if it was stopped before a response arrived. */
   async *send<T>(
     tools: StepTools,
     stop: AbortSignal,
@@ -199,7 +200,7 @@ class Request {
   }
 }
 
-/** All that a deploy asks of the engine, to say what was applied and what was not. */
+/** Tracks a deploy's requests, so that a failure can report which of them were applied. */
 class Requests {
   readonly #all: Request[] = []
 
@@ -209,7 +210,7 @@ class Requests {
     return request
   }
 
-  /** One request is all of it. @param verb returns what is said of it then; may be empty */
+  /** Creates a step with a single request. @param verb returns the step's detail text, which may be empty */
   step(title: string, verb: (engine: Engine, limit: AbortSignal) => Promise<string>): Step {
     const request = this.add(title)
     return {
@@ -222,7 +223,6 @@ class Requests {
     }
   }
 
-  /** One sentence. */
   standing(): string {
     const titles = (which: Answer): string[] =>
       this.#all
@@ -231,8 +231,8 @@ class Requests {
     const [applied, unknown, left] = [titles('accepted'), titles('unknown'), titles('not begun')]
     return [
       applied.length === 0 ? 'Nothing was applied' : `Applied: ${listed(applied, 12)}`,
-      ...(unknown.length === 0 ? [] : [`Not known whether applied: ${listed(unknown, 12)}`]),
-      ...(left.length === 0 ? [] : [`Not begun: ${listed(left, 12)}`]),
+      ...(unknown.length === 0 ? [] : [`Possibly applied: ${listed(unknown, 12)}`]),
+      ...(left.length === 0 ? [] : [`Not started: ${listed(left, 12)}`]),
     ].join('. ')
   }
 }
@@ -251,14 +251,12 @@ const naming = (name: string, follower: Follower, waits: Map<string, string>): F
 const namesOf = async (engine: Engine, signal: AbortSignal): Promise<NetworkNames> =>
   networkNames((await readLiveSwarm(engine, signal)).networks)
 
-// How a deploy stands and ended, in words.
-
 function allDone({ plan }: HeldPlan, services: number): string {
   const changed = plan.items.filter(({ verb }) => verb !== 'leave').length
-  if (changed === 0) return 'Nothing differs; everything stays as it is'
-  if (services === 0) return 'All is as the file says'
+  if (changed === 0) return 'No changes'
+  if (services === 0) return 'The stack is up to date'
   const all = plan.items.filter(({ kind, verb }) => kind === 'service' && verb !== 'remove').length
-  return all === 1 ? 'Its service is as the file says' : `All ${all} services are as the file says`
+  return all === 1 ? 'The service is up to date' : `All ${all} services are up to date`
 }
 
 /** The failures, how many services have converged, and what the rest are waiting for. */
@@ -270,7 +268,7 @@ function detailOf(
   const failures = [...ends].flatMap(([name, { state, detail }]) =>
     state === 'converged' ? [] : `${name}: ${detail}`,
   )
-  const count = `${ends.size - failures.length} of ${services.length} services are as asked`
+  const count = `${ends.size - failures.length} of ${services.length} services are up to date`
   const [first, ...others] = waits
   const pending =
     first === undefined

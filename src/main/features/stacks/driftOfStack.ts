@@ -1,4 +1,4 @@
-// What somebody changed of a stack since it was deployed from here: the live value beside the one that was deployed.
+// Finds manual changes since a stack's last deploy, with the live and the deployed value of each field.
 import type { ServiceDrift, StackSource } from '../../../shared/model/stack.ts'
 import { canonical, digestsOf, serviceFields, type Fields } from '../services/index.ts'
 import { askedFor } from './compareRevisions.ts'
@@ -7,7 +7,7 @@ import { networkNames, type LiveSwarm } from './liveStack.ts'
 import type { KeptRevision } from './revisionTable.ts'
 import type { StandingDeploys } from './standingDeploys.ts'
 
-/** @param sourceOf a revision's files with their variables; null where those are gone. Pure. */
+/** @param sourceOf returns a revision's files and variables, or null if the variables are lost */
 export function driftOfStack(
   standing: StandingDeploys,
   sourceOf: (revision: KeptRevision) => StackSource | null,
@@ -33,7 +33,7 @@ export function driftOfStack(
     const fields = found.drift.map((name) => ({
       name,
       now: now.get(name)?.shown ?? null,
-      // What was filled in on deploying, as an image's digest, is not what the file says.
+      // Values added at deploy time, such as an image digest, cannot be recovered from the file.
       after: digests[name] === deployed[name] ? (then.get(name)?.shown ?? null) : null,
       drift: true,
     }))

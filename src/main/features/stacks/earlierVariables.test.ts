@@ -1,4 +1,3 @@
-// Files that go on from a deploy have the variables of then, without any page ever having them.
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
@@ -20,7 +19,7 @@ const source = (env: StackSource['env'] = {}): StackSource => ({
   variablesOf: 'r3',
 })
 
-/** As planning does it. */
+/** Runs the same steps as planning. */
 function planned(given: StackSource, known: KeptDeploys): StackSource {
   const whole = withEarlierVariables(given, known)
   const { file, check } = loadStack(whole.source)
@@ -28,10 +27,10 @@ function planned(given: StackSource, known: KeptDeploys): StackSource {
   return whole.source
 }
 
-describe('files that go on from a deploy', () => {
+describe('files opened from a revision', () => {
   const then = kept({ TAG: '2.14', DB_PASSWORD: 'hush' })
 
-  it('are filled in with the variables that were given for it', () => {
+  it('inherit its variables', () => {
     expect(loadStack(withEarlierVariables(source(), then).source).file?.services[0]?.image).toBe('web:2.14')
     expect(loadStack(withEarlierVariables(source({ TAG: '3' }), then).source).file?.services[0]?.image).toBe(
       'web:3',
@@ -39,7 +38,7 @@ describe('files that go on from a deploy', () => {
     expect(withEarlierVariables(source(), then).source).not.toHaveProperty('variablesOf')
   })
 
-  it('are filled in with what was written into .env since, and without what is given up', () => {
+  it('do not inherit variables that were added to .env or discarded', () => {
     const withFile = {
       ...source(),
       files: [...source().files, { path: '.env', text: 'DB_PASSWORD=new', encoding: 'utf8' as const }],
@@ -52,7 +51,7 @@ describe('files that go on from a deploy', () => {
     )
   })
 
-  it('tell where a value is from, and none that may be a secret', () => {
+  it('report the origin of each value and hide possible secrets', () => {
     const given = source({ TAG: '3' })
     const { variables } = withOrigin(loadStack(withEarlierVariables(given, then).source).check, given)
     expect(variables.map(({ name, from, value }) => [name, from, value])).toEqual([
@@ -61,10 +60,10 @@ describe('files that go on from a deploy', () => {
     ])
   })
 
-  it('are not planned where its variables are lost, until they are given again', () => {
+  it('cannot be planned until lost variables are entered again', () => {
     const lost = kept(null)
     expect(() => planned(source({ TAG: '3' }), lost)).toThrow(
-      'The variables that were given for revision 3 are no longer known: DB_PASSWORD.',
+      'The variables of revision 3 are no longer available: DB_PASSWORD.',
     )
     expect(planned(source({ TAG: '3', DB_PASSWORD: 'new' }), lost).env).toEqual({
       TAG: '3',
@@ -73,16 +72,16 @@ describe('files that go on from a deploy', () => {
     expect(withEarlierVariables(source(), lost).source.env).toEqual({})
   })
 
-  it('are planned without lost variables that they no longer use', () => {
+  it('can be planned if they no longer use the lost variables', () => {
     const [file] = source().files
     const files = [{ ...file!, text: text.replace('${DB_PASSWORD}', 'serve') }]
     expect(planned({ ...source({ TAG: '3' }), files }, kept(null)).env).toEqual({ TAG: '3' })
   })
 
-  it('are not planned with a variable that has no value where the deploy itself is no longer kept', () => {
+  it('cannot be planned with an unset variable if the revision was deleted', () => {
     const orphan = (env: StackSource['env']) => ({ ...source(env), variablesOf: 'r1' })
     expect(() => planned(orphan({ TAG: '3' }), then)).toThrow(
-      'The variables that were given for the deploy that the files are from are no longer known: DB_PASSWORD.',
+      'The variables of the original deploy are no longer available: DB_PASSWORD.',
     )
     expect(planned(orphan({ DB_PASSWORD: 'new' }), then).env).toEqual({ DB_PASSWORD: 'new' })
   })

@@ -1,28 +1,27 @@
-// Files that go on from a deploy: the variables that were given for it stay in main, and hold wherever the page gives none.
+// Files opened from a revision inherit its variables. The values stay in the main process, and apply unless
+// the renderer overrides them.
 import { AppError } from '../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../shared/model/stack.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import type { RevisionTable } from './revisionTable.ts'
 import type { KeptVariables } from './stackTools.ts'
 
-/** What is kept of earlier deploys. */
 export interface KeptDeploys {
   readonly revisions: Pick<RevisionTable, 'get'>
   readonly variables: Pick<KeptVariables, 'kept'>
 }
 
 export interface WithEarlierVariables {
-  /** With the variables of then, as far as they are known. */
+  /** Includes the revision's variables if they are still available. */
   readonly source: StackSource
-  /** Null where all are known. */
   readonly lost: LostVariables | null
 }
 
-/** Variables of a deploy that are no longer known: their names, or null where the revision itself is gone. */
+/** `revision` is null if the revision itself was deleted, so even the names are unknown. */
 export type LostVariables =
   { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
 
-/** What the page gives wins, an empty text too, and so does a value that was written into `.env` since. */
+/** A value from the renderer takes precedence, even if empty. So does a value that has since changed in `.env`. */
 export function withEarlierVariables(
   source: StackSource,
   { revisions, variables }: KeptDeploys,
@@ -46,9 +45,8 @@ export function withEarlierVariables(
 }
 
 /**
- * Before anything is planned, as nothing may stand in for a variable unseen. Errors: `compose.invalid` where the files use one that
- * is lost; of a revision that is gone, one that has no value.
- * @param asked names that the files take values of
+ * Runs before planning, so that a lost variable is never silently replaced by a default.
+ * Errors: `compose.invalid` if the files use a lost variable or, if the revision was deleted, any unset variable.
  */
 export function refuseLost(
   lost: LostVariables,
@@ -60,15 +58,14 @@ export function refuseLost(
       ? variables.flatMap(({ name, from }) => (from === 'missing' ? [name] : []))
       : lost.names.filter((name) => asked.has(name))
   if (names.length === 0) return
-  const deploy = lost.revision === null ? 'the deploy that the files are from' : `revision ${lost.revision}`
+  const deploy = lost.revision === null ? 'the original deploy' : `revision ${lost.revision}`
   throw new AppError(
     'compose.invalid',
-    `The variables that were given for ${deploy} are no longer known: ${names.join(', ')}.`,
-    { hint: 'Open the files of that deploy, and give them again beside the files.' },
+    `The variables of ${deploy} are no longer available: ${names.join(', ')}.`,
+    { hint: 'Open that deploy’s files in the editor and enter the variables again.' },
   )
 }
 
-/** Tells variables that nobody typed here from those that were. */
 export const withOrigin = (check: StackCheck, source: StackSource): StackCheck => ({
   ...check,
   variables: check.variables.map((each) =>

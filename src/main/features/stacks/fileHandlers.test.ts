@@ -1,9 +1,8 @@
-// Adapting files that go on from a deploy: a build is told the variables of then, but for what may be a secret.
 import { expect, it } from 'vitest'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
 import { stackFileHandlers } from './fileHandlers.ts'
 
-it('fills the variables of the last deploy into what is built, and only names secrets', async () => {
+it('uses the last deploy’s variables in a build, with placeholders for secrets', async () => {
   const handlers = stackFileHandlers(
     { env: {} },
     {

@@ -1,4 +1,4 @@
-// Files of stacks: brought in from a folder or from Git, and made fit for a swarm.
+// Imports stack files from a folder or from Git, and adapts them for Swarm.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
@@ -26,7 +26,7 @@ export function stackFileHandlers(
   }
 }
 
-/** What may be a secret stays in main, unless the page itself has sent it: there its name stands for it. */
+/** Replaces possible secrets with `${NAME}` so they stay in the main process, unless the renderer sent them. */
 const shownEnv = (whole: StackSource['env'], sent: StackSource['env']): StackSource['env'] =>
   Object.fromEntries(
     Object.entries(whole).map(([name, value]) => [

@@ -1,17 +1,17 @@
-// Values of variables that may be a secret, wherever files have them filled in: a password is one in a command line, too. They
-// are kept out of what is shown and written down.
+// Masks the values of secret variables wherever they were interpolated, such as in a command, before a plan
+// is shown or stored.
 import type { PlanField, PlanItem, StackSource } from '../../../shared/model/stack.ts'
 import { Files } from '../../core/compose/load/files.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { hidden } from '../services/index.ts'
 
-/** They give nothing away, and they stand everywhere. */
+/** These values reveal nothing and occur everywhere, so they are not masked. */
 const plainWords = /^(?:\d{0,3}|true|false|yes|no|on|off)$/i
 
 /**
- * Of the variables of all these files, those given beside them too. The longest come first: one may be part of another.
- * @param sources as `storedSource` makes them
+ * Covers both `.env` and `source.env`. Sorted longest first, because one value may contain another.
+ * @param sources in their stored form
  */
 export function secretValues(sources: readonly StackSource[]): string[] {
   const values = sources.flatMap((source) => {
@@ -23,13 +23,12 @@ export function secretValues(sources: readonly StackSource[]): string[] {
   return [...new Set(values)].toSorted((a, b) => b.length - a.length)
 }
 
-/** Names that stand in `.env` without a value: a secret holds it. */
+/** In a stored `.env`, a name without a value marks a variable whose value is secret. */
 function bareNames(source: StackSource): ReadonlySet<string> {
   const lines = new Files(source, null).dotEnv?.text.split('\n') ?? []
   return new Set(lines.map((line) => line.trim().replace(/^export\s+/, '')))
 }
 
-/** @param values of `secretValues` */
 export function itemsWithout(values: readonly string[], items: readonly PlanItem[]): PlanItem[] {
   const options = (given: Readonly<Record<string, string>>): Record<string, string> =>
     Object.fromEntries(Object.entries(given).map(([name, value]) => [name, textWithout(values, value)]))
@@ -47,16 +46,16 @@ export function itemsWithout(values: readonly string[], items: readonly PlanItem
   }))
 }
 
-/** That a field differs is still told where only a hidden value does. */
+/** A field still shows as changed if only a masked value differs. */
 export function fieldsWithout(values: readonly string[], fields: readonly PlanField[]): PlanField[] {
   return fields.map((field) => {
-    // The name of an image may well be somebody's password; it is shown all the same.
+    // Always show the image, even if its name (such as `postgres`) is also used as a password.
     if (field.name === 'image') return field
     const [was, after] = [field.now, field.after].map((text) =>
       text === null ? null : textWithout(values, text),
     )
     if (was === undefined || after === undefined) return field
-    // What stood there before is as secret, though nobody here may know it: the docker command line may have deployed it.
+    // The old value is secret too, even if Swarmdeck does not know it because the Docker CLI deployed it.
     const now = was !== null && was === field.now && after !== field.after ? hidden : was
     const isSame = now !== null && now === after && field.now !== field.after
     return { ...field, now, after: isSame ? `${now} (another value)` : after }
@@ -71,11 +70,11 @@ export function textWithout(values: readonly string[], text: string): string {
   )
 }
 
-/** `postgres` is a password often enough, but neither in `/var/lib/postgresql` nor in `postgres-data`. */
+/** A password such as `postgres` must not be masked in `/var/lib/postgresql` or `postgres-data`. */
 const inText = (value: string): string | RegExp =>
   /^[a-z]{1,12}$/i.test(value) ? new RegExp(`(?<!/)${value}(?![\\w-])`, 'g') : value
 
-/** As it is, within the quotes of a command line, and in JSON. */
+/** The value as plain text, shell-quoted and JSON-escaped. */
 const spellings = (value: string): readonly string[] => [
   value,
   value.replaceAll("'", `'\\''`),

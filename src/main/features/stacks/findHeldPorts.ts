@@ -1,5 +1,5 @@
-// Published ports that a container on a node has already. Swarm knows of its own services only: a task that wants the port of
-// the node fails there, and the routing mesh takes it over, since its rules come before those of containers.
+// Finds published ports that a container on a node already uses. Swarm tracks only its own services, so a
+// host-mode task fails on that node. An ingress port takes over, because its iptables rules come first.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
@@ -9,17 +9,17 @@ import type { PortHolder, SeenNodes } from './lookAtNodes.ts'
 
 export interface HeldPortScene {
   readonly wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>
-  /** Names of the services that the stack has now: their containers make room. */
+  /** The stack's current services. Their containers release their ports during the deploy. */
   readonly own: ReadonlySet<string>
   readonly nodes: readonly SwarmNode[]
   readonly holders: SeenNodes['holders']
 }
 
-/** One finding for each port and who has it, with all nodes where that is so. Pure. */
+/** Returns one finding per port and owner, which lists all affected nodes. */
 export function findHeldPorts({ wanted, own, nodes, holders }: HeldPortScene): PlanFinding[] {
   return wanted.flatMap(({ name, spec }) =>
     publishedPorts(name, spec).flatMap((port) => {
-      // Every node takes part in the mesh, whoever runs the tasks.
+      // Every node is part of the routing mesh, even if it runs no task of the service.
       const where = port.host ? nodesFor(name, spec, nodes) : nodes
       const held = where.flatMap(({ id, hostname }) =>
         (holders.get(id) ?? [])
@@ -38,7 +38,7 @@ export function findHeldPorts({ wanted, own, nodes, holders }: HeldPortScene): P
   )
 }
 
-/** That a port of the mesh is taken by another service is an error already: Swarm refuses it. */
+/** An ingress port that another service uses is reported elsewhere as an error, because Swarm rejects it. */
 const isInTheWay = ({ service }: PortHolder, port: PublishedPort, own: ReadonlySet<string>): boolean =>
   service === null || (port.host && !own.has(service))
 
@@ -50,20 +50,20 @@ function finding(
 ): PlanFinding {
   const [who, then] =
     service !== null
-      ? [`the service ${service}`, `no task of ${name} is placed there meanwhile`]
+      ? [`the service ${service}`, `tasks of ${name} cannot be scheduled there`]
       : [
           `the container ${container}`,
           host
-            ? `tasks of ${name} fail there`
-            : `the routing mesh takes it over, and ${container} is no longer reached by it`,
+            ? `tasks of ${name} will fail there`
+            : `the routing mesh will take it over, so ${container} will be unreachable on that port`,
         ]
   return {
     severity: 'warning',
     code: 'plan.portHeld',
     message: `Port ${port} on ${listed(hostnames)} is taken by ${who}: ${then}.`,
     hint: host
-      ? `Publish another port, free this one, or keep ${name} off by a constraint.`
-      : 'Publish another port, or give the container another one.',
+      ? `Publish another port, free this one, or add a constraint that keeps ${name} off these nodes.`
+      : 'Publish another port, or change the container’s port.',
     item: name,
     place: null,
   }

@@ -1,4 +1,4 @@
-// Plans of the whole application, on the demo cluster.
+// Runs plans through the whole app against the demo cluster.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'

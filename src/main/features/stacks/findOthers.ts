@@ -1,4 +1,4 @@
-// Names that the engine refuses, modes that cannot change, paths of nodes, images nobody could look up, what was changed by hand.
+// Plan checks for names, service modes, bind mounts, images, health checks and drift.
 import { findSchedulers, isTrueLabel } from '../../../shared/model/cronjob.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
@@ -24,7 +24,7 @@ const finding = (
   hint: string,
 ): PlanFinding => ({ severity, code, message, hint, item, place: null })
 
-/** A service's name is a DNS label, those of secrets and configs may be one longer. */
+/** A service name is a DNS label (63 characters). Secret and config names can have 64. */
 export function findNames(requests: StackRequests): PlanFinding[] {
   const long = (kind: string, name: string, most: number): PlanFinding[] =>
     name.length <= most
@@ -34,8 +34,8 @@ export function findNames(requests: StackRequests): PlanFinding[] {
             'error',
             'plan.nameTooLong',
             name,
-            `The ${kind} would be called ${name}: that is ${name.length} characters long, and ${most} is the most.`,
-            'Shorten its name, or that of the stack.',
+            `The ${kind} name ${name} has ${name.length} characters. The maximum is ${most}.`,
+            'Shorten its name or the stack’s name.',
           ),
         ]
   return [
@@ -45,7 +45,7 @@ export function findNames(requests: StackRequests): PlanFinding[] {
   ]
 }
 
-/** Ports of the routing mesh on nodes that are known not to do it. */
+/** Warns about ingress ports if the routing mesh is known not to work on some nodes. */
 export function findMesh(wanted: readonly PublishedPort[], state: ClusterState): PlanFinding[] {
   const nodes = withoutMesh(state)
   const meshed = wanted.filter(({ host }) => !host)
@@ -55,7 +55,7 @@ export function findMesh(wanted: readonly PublishedPort[], state: ClusterState):
       'warning',
       'plan.noMesh',
       service,
-      `Port ${listed(ports.map(({ port }) => port))} of ${service} will not answer on ${listed(nodes)}: ${meshCause}.`,
+      `Port ${listed(ports.map(({ port }) => port))} of ${service} will not respond on ${listed(nodes)}: ${meshCause}.`,
       `${meshRemedy}.`,
     ),
   )
@@ -72,7 +72,7 @@ export function findModes(services: readonly WantedService[]): PlanFinding[] {
         'error',
         'plan.modeChanged',
         name,
-        `${name} runs as ${now.toLowerCase()} and the file says ${after.toLowerCase()}: Swarm cannot change that.`,
+        `Swarm cannot change the mode of ${name} from ${now.toLowerCase()} to ${after.toLowerCase()}.`,
         'Remove the service first, then deploy again.',
       ),
     ]
@@ -88,8 +88,8 @@ export function findForeign(services: readonly WantedService[], stack: string): 
             'error',
             'plan.nameTaken',
             name,
-            `There is a service ${name} already that is not of this stack.`,
-            'Give the stack or the service another name.',
+            `A service named ${name} already exists outside this stack.`,
+            'Rename the stack or the service.',
           ),
         ],
   )
@@ -106,8 +106,8 @@ export function findBinds(services: readonly WantedService[]): PlanFinding[] {
         'note',
         'plan.bindMount',
         name,
-        `${name} mounts ${listed(paths)} of whichever node it runs on.`,
-        'The path must be there on every node that may run it, with the same content where that matters.',
+        `${name} mounts ${listed(paths)} from the node it runs on.`,
+        'The path must exist on every node that can run the service. Swarm does not sync its content.',
       ),
     ]
   })
@@ -123,15 +123,15 @@ export function findImages(
     if (isLoginRefused) {
       const what =
         live === null || ownLoginOf(live, image) === null
-          ? 'The service is not given it.'
-          : 'The service keeps the login it has.'
+          ? 'The service will not get these credentials.'
+          : 'The service keeps its current credentials.'
       const next = `${what} Log in again under Settings ▸ Registries.`
       return [finding('warning', 'plan.imageUnresolved', name, warning, next)]
     }
     if (missing !== undefined && (live === null || ownLoginOf(live, image) === null)) {
       const what = `The tasks of ${name} cannot start: ${missing}.`
       const next =
-        'Check its name and tag, push it first, or log in under Settings ▸ Registries. Only nodes that have the image already can run it.'
+        'Check the image name and tag, push the image, or log in under Settings ▸ Registries. Only nodes that already have the image can run it.'
       return [finding('warning', 'plan.imageMissing', name, what, next)]
     }
     const restarts = live !== null && changes
@@ -142,14 +142,14 @@ export function findImages(
         name,
         warning,
         restarts
-          ? 'Its tasks restart for that, as with docker stack deploy. Resolve images only when they change to keep the digest that is live.'
-          : 'Check the name, the registry, and that you are logged in there.',
+          ? 'Its tasks will restart, as with docker stack deploy. To keep the running digest, resolve only images that changed.'
+          : 'Check the image name, the registry and your credentials.',
       ),
     ]
   })
 }
 
-/** Engines before 25 take a start interval and ignore it: the first check comes after a whole interval. */
+/** Docker before 25 accepts a start interval but ignores it, so the first check runs after a full interval. */
 export function findLateChecks(
   services: readonly WantedService[],
   nodes: readonly SwarmNode[],
@@ -166,14 +166,14 @@ export function findLateChecks(
         'warning',
         'plan.startInterval',
         name,
-        `${where} ${old.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which does not know start_interval: there ${name} is checked for the first time after ${formatDuration(usual)}, and counts as starting until then.`,
+        `${where} ${old.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores start_interval. There, ${name} is checked for the first time after ${formatDuration(usual)}, and counts as starting until then.`,
         'Set a shorter healthcheck.interval, or update Docker to 25 or later.',
       ),
     ]
   })
 }
 
-/** Names that a service has in a network which a service of another stack has there, too. */
+/** Finds network aliases that a service shares with a service of another stack. */
 export function findSharedNames(
   wanted: readonly WantedService[],
   stack: string,
@@ -210,14 +210,13 @@ export function findSharedNames(
         'warning',
         'plan.sharedName',
         mine,
-        `In the network ${network}, ${name} also stands for ${listed(others)}: requests reach either.`,
-        `Use ${mine} as the address instead, or take one of them off ${network}.`,
+        `On the network ${network}, ${name} also resolves to ${listed(others)}, so requests may reach the wrong service.`,
+        `Use ${mine} as the address, or disconnect one of the services from ${network}.`,
       ),
     ]
   })
 }
 
-/** @param changed by service: the fields that are no longer as they were deployed */
 export function findDrift({ services }: StandingDeploys): PlanFinding[] {
   return [...services].flatMap(([name, { by, drift }]) =>
     drift.length === 0
@@ -227,14 +226,14 @@ export function findDrift({ services }: StandingDeploys): PlanFinding[] {
             'warning',
             'plan.drift',
             name,
-            `${name} was changed since revision ${by.revision.number} was deployed from here: ${listed(drift)}.`,
-            'Deploying puts back what the file says; take over into the file what should stay.',
+            `${name} has changed since revision ${by.revision.number} was deployed: ${listed(drift)}.`,
+            'Deploying reverts these changes. To keep them, add them to the file.',
           ),
         ],
   )
 }
 
-/** @param stays of the stack, but not in the file */
+/** @param orphans services that are in the stack but not in the file */
 export function findLeftOver(stays: readonly string[], prune: boolean): PlanFinding[] {
   if (stays.length === 0 || prune) return []
   return [
@@ -242,8 +241,8 @@ export function findLeftOver(stays: readonly string[], prune: boolean): PlanFind
       'note',
       'plan.notInFile',
       null,
-      `${listed(stays)} ${stays.length === 1 ? 'is' : 'are'} of this stack and not in the file; ${stays.length === 1 ? 'it stays' : 'they stay'}.`,
-      'Prune to remove what the file no longer names.',
+      `${listed(stays)} ${stays.length === 1 ? 'is' : 'are'} in this stack but not in the file. ${stays.length === 1 ? 'It' : 'They'} will not be removed.`,
+      'Prune to remove services that are no longer in the file.',
     ),
   ]
 }

@@ -1,4 +1,4 @@
-// What stands in the way of a stack, found before anything is sent.
+// Problems that a plan finds before anything is deployed.
 import { describe, expect, it } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
@@ -43,7 +43,7 @@ const requests: StackRequests = {
 }
 const swarm: LiveSwarm = { services: [], networks: [], secrets: [], configs: [] }
 
-it('a port of the routing mesh is warned of where a node is known to lack ip_vs, one in host mode is not', () => {
+it('warns about ingress ports, but not host ports, if a node lacks ip_vs', () => {
   const nodes = [sampleNode({ id: 'a', hostname: 'node1' }), sampleNode({ id: 'b', hostname: 'node2' })]
   const strains = [{ kind: 'noMesh', id: 'b', amount: 0, left: 0 }] as const
   const ports = [port('web', 80), port('log', 514, true)]
@@ -51,7 +51,7 @@ it('a port of the routing mesh is warned of where a node is known to lack ip_vs,
     {
       severity: 'warning',
       item: 'web',
-      message: expect.stringContaining('Port 80/tcp of web will not answer on node2'),
+      message: expect.stringContaining('Port 80/tcp of web will not respond on node2'),
       hint: expect.stringMatching(/host mode.*modprobe ip_vs/),
     },
   ])
@@ -70,29 +70,29 @@ describe('a rotated secret', () => {
     return findOlderObjects(items, { secrets, configs: [] }, 'shop')
   }
 
-  it('is named where the files lead a service back to what it was before', () => {
+  it('causes a warning if the files revert a service to an older version', () => {
     expect(plan('shop_pw_v2', 'shop_pw')).toMatchObject([
       {
         severity: 'warning',
-        message: 'shop_web goes back from secret shop_pw_v2 to shop_pw, with what that holds.',
+        message: 'shop_web will revert from secret shop_pw_v2 to the older shop_pw.',
         hint: expect.stringContaining('set external: true and name: shop_pw_v2'),
       },
     ])
   })
 
-  it('is not to be called external where the stack made it: it goes when the stack is removed', () => {
+  it('is not suggested as external if it would be removed with the stack', () => {
     const Labels = { 'com.docker.stack.namespace': 'shop' }
     const own = liveObject({ ID: 'v2', Version: { Index: 1 }, Spec: { Name: 'shop_pw_v2', Labels } })
-    expect(plan('shop_pw_v2', 'shop_pw', [own])[0]?.hint).toContain('set name: shop_pw_v2 at this secret')
+    expect(plan('shop_pw_v2', 'shop_pw', [own])[0]?.hint).toContain('set name: shop_pw_v2 for this secret')
   })
 
-  it('is not where they lead it on, or to another secret', () => {
+  it('causes no warning if the files use a newer version or another secret', () => {
     expect([...plan('shop_pw', 'shop_pw_v2'), ...plan('shop_key_v2', 'shop_pw')]).toEqual([])
   })
 })
 
 describe('ports', () => {
-  it('are taken by other services, and twice within the file', () => {
+  it('conflict with other services and within the file', () => {
     expect(findPorts([port('a', 80)], [port('other', 80)])).toMatchObject([
       {
         severity: 'error',
@@ -104,19 +104,19 @@ describe('ports', () => {
     expect(findPorts([port('a', 80), port('b', 80)], [])[0]?.message).toContain('a, in the same file')
   })
 
-  it('of the routing mesh are in the way of those on the nodes, and those on the nodes of each other are not', () => {
+  it('conflict between ingress and host mode, but not if both use host mode', () => {
     expect(findPorts([port('a', 80, true)], [port('other', 80)])).toHaveLength(1)
     expect(findPorts([port('a', 80)], [port('other', 80, true)])[0]?.message).toContain('on its nodes')
     expect(findPorts([port('a', 80, true)], [port('other', 80, true)])).toEqual([])
     expect(findPorts([port('a', 80)], [{ service: 'other', port: '80/udp', host: false }])).toEqual([])
   })
 
-  it('are the same in whatever letters the protocol is written', () => {
+  it('ignore the case of the protocol', () => {
     const spec = { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 80, Protocol: 'TCP' }] } }
     expect(publishedPorts('a', spec)).toEqual([port('a', 80)])
   })
 
-  it('that the engine chose are taken once it has chosen', () => {
+  it('count as taken once Docker has assigned them', () => {
     const spec = { EndpointSpec: { Ports: [{ TargetPort: 80 }, { TargetPort: 443, PublishedPort: 443 }] } }
     expect(publishedPorts('a', spec)).toEqual([port('a', 443)])
     expect(chosenPorts('a', spec)).toEqual([])
@@ -127,7 +127,7 @@ describe('ports', () => {
     expect(chosenPorts('a', spec, given)).toEqual([port('a', 30000)])
   })
 
-  it('that a service names itself are not taken from it by one that the engine chose for the same port inside', () => {
+  it('do not conflict with an auto-assigned port for the same target', () => {
     const spec = { EndpointSpec: { Ports: [{ TargetPort: 80 }, { TargetPort: 80, PublishedPort: 8080 }] } }
     const given = [
       { TargetPort: 80, PublishedPort: 8080 },
@@ -137,7 +137,7 @@ describe('ports', () => {
     expect(findPorts(publishedPorts('a', spec), chosenPorts('a', spec, given))).toEqual([])
   })
 
-  it('that a service had are free again where the engine chooses anew: for another number of ports, or one of the nodes', () => {
+  it('are reassigned if the number of ports or the publish mode changes', () => {
     const had = { TargetPort: 80, PublishedPort: 8080 }
     const wanting = (...more: object[]) => ({ EndpointSpec: { Ports: [{ TargetPort: 80 }, ...more] } })
     expect(chosenPorts('a', wanting(), [had])).toEqual([port('a', 8080)])
@@ -146,7 +146,7 @@ describe('ports', () => {
   })
 })
 
-describe('ports that a container on a node has', () => {
+describe('ports in use by a container', () => {
   const nodes = ['node1', 'node2', 'node3'].map((hostname, index) =>
     sampleNode({ id: hostname, hostname, role: index === 0 ? 'manager' : 'worker' }),
   )
@@ -164,22 +164,22 @@ describe('ports that a container on a node has', () => {
       ),
     }).map(({ message }) => message)
 
-  it('make tasks fail that want them of the node, on nodes that may run them', () => {
+  it('make host-mode tasks fail on eligible nodes', () => {
     expect(found('host')).toEqual([
-      'Port 80/tcp on node2 and node3 is taken by the container nginx: tasks of shop_web fail there.',
+      'Port 80/tcp on node2 and node3 is taken by the container nginx: tasks of shop_web will fail there.',
     ])
     expect(found('host', {}, ['node1'])).toEqual([])
   })
 
   it('are taken over by the routing mesh, on every node', () => {
     expect(found('ingress', {}, ['node1'])).toEqual([
-      'Port 80/tcp on node1 is taken by the container nginx: the routing mesh takes it over, and nginx is no longer reached by it.',
+      'Port 80/tcp on node1 is taken by the container nginx: the routing mesh will take it over, so nginx will be unreachable on that port.',
     ])
   })
 
-  it('keep tasks away where it is one of another service, and matter not where it is one of this stack', () => {
+  it('block scheduling only if the container belongs to another stack’s service', () => {
     expect(found('host', { service: 'blog_web' }, ['node2'])).toEqual([
-      'Port 80/tcp on node2 is taken by the service blog_web: no task of shop_web is placed there meanwhile.',
+      'Port 80/tcp on node2 is taken by the service blog_web: tasks of shop_web cannot be scheduled there.',
     ])
     expect(found('ingress', { service: 'blog_web' })).toEqual([])
     expect(found('host', { service: 'shop_old' })).toEqual([])
@@ -187,8 +187,8 @@ describe('ports that a container on a node has', () => {
   })
 })
 
-describe('what others must have made', () => {
-  it('is named where a service uses it and it is not there, or is of one machine only', () => {
+describe('external objects', () => {
+  it('are reported if they are used but missing or node-local', () => {
     const needs = {
       ...requests,
       externalNetworks: ['edge', 'local', 'gone', 'host'],
@@ -225,7 +225,7 @@ describe('networks', () => {
     { name: 'shop_net', body: { Driver: 'overlay', Attachable: true, Options: { encrypted: '' } } },
   ]
 
-  it('that are there stay as they are, and that is said where the file says otherwise', () => {
+  it('are never updated, and cause a warning if the file differs', () => {
     const same = network('shop_net', {
       stack: 'shop',
       attachable: true,
@@ -238,10 +238,10 @@ describe('networks', () => {
     })
     const other = planNetworks(wish, [network('shop_net', { stack: 'shop' })], 'shop', around)
     expect(other.findings).toMatchObject([{ severity: 'warning', code: 'plan.networkDiffers' }])
-    expect(other.findings[0]?.message).toContain('another attachable, options')
+    expect(other.findings[0]?.message).toContain('different settings (attachable, options)')
   })
 
-  it('of somebody else under the name are an error', () => {
+  it('are an error if another stack has the name', () => {
     const { findings } = planNetworks(wish, [network('shop_net', { stack: 'blog' })], 'shop', around)
     expect(findings).toMatchObject([{ severity: 'error', code: 'plan.nameTaken' }])
   })
@@ -259,11 +259,11 @@ describe('networks', () => {
     expect(findings[0]?.message ?? '').toContain(message)
   })
 
-  it('of one machine under the name, as docker compose leaves them, are an error where the engine minds', () => {
+  it('are an error if a local Compose network has the name and Docker checks for duplicates', () => {
     const left = [network('shop_net', { scope: 'local', driver: 'bridge' })]
     const { findings } = planNetworks(wish, left, 'shop', around)
     expect(findings).toMatchObject([{ severity: 'error', code: 'plan.nameTaken', kind: 'network' }])
-    expect(findings[0]?.message).toContain('on node1 already that belongs to that one machine')
+    expect(findings[0]?.message).toContain('already exists on node1')
     expect(findings[0]?.hint).toContain('docker network rm shop_net')
     const older = wish.map(({ name, body }) => ({ name, body: { ...body, CheckDuplicate: false } }))
     expect(planNetworks(older, left, 'shop', around).findings).toEqual([])
@@ -285,7 +285,7 @@ describe('secrets and configs', () => {
 
   const facts = { given: () => true, isSame: () => null, keyOf: () => 'x' }
 
-  it('of another content under the same name are an error that a new name settles, where it can be read', () => {
+  it('need a new name if their content is known to have changed', () => {
     const same = planObjects('config', wish, { ...swarm, configs: [there('aGk=')] }, facts)
     expect(same).toMatchObject({ findings: [], wanted: [{ verb: 'leave' }] })
     const other = planObjects('config', wish, { ...swarm, configs: [there('b3RoZXI=')] }, facts)
@@ -298,30 +298,30 @@ describe('secrets and configs', () => {
     ])
   })
 
-  describe('of a size that no engine takes', () => {
+  describe('with an invalid size', () => {
     const holding = (bytes: number) => [
       { name: 'shop_x', body: { ...body, Data: Buffer.alloc(bytes, 'x').toString('base64') } },
     ]
     const name = 'shop_x'
     const empty = { Name: name, Labels: body.Labels }
 
-    it('are an error before anything is made', () => {
+    it('are an error before anything is created', () => {
       expect(planObjects('secret', holding(500 * 1024), swarm, facts).findings).toMatchObject([
         {
           severity: 'error',
           code: 'plan.objectSize',
-          message: 'The secret shop_x holds 500 KiB, and Swarm takes less than 500 KiB.',
+          message: 'The secret shop_x is 500 KiB. It must be smaller than 500 KiB.',
         },
       ])
       expect(planObjects('config', holding(1000 * 1024), swarm, facts).findings).toHaveLength(1)
       expect(planObjects('config', [{ name, body: empty }], swarm, facts).findings[0]?.message).toBe(
-        'The config shop_x is empty, and Swarm takes none that is.',
+        'The config shop_x is empty, which Swarm does not allow.',
       )
       expect(planObjects('secret', holding(500 * 1024 - 1), swarm, facts).findings).toEqual([])
       expect(planObjects('config', holding(1000 * 1024 - 1), swarm, facts).findings).toEqual([])
     })
 
-    it('are not sent off to a new name where they are there with another content', () => {
+    it('are not offered a new name if they exist with other content', () => {
       const live = { ...swarm, secrets: [there(null)], configs: [there('aGk=')] }
       for (const [kind, wish] of [
         ['secret', holding(600 * 1024)],
@@ -332,7 +332,7 @@ describe('secrets and configs', () => {
       }
     })
 
-    it('are none where a driver has the value, nor where the live one stays', () => {
+    it('are accepted if a driver provides the value or the live value is kept', () => {
       const driven = [{ name, body: { ...empty, Driver: { Name: 'vault' } } }]
       expect(planObjects('secret', driven, swarm, facts).findings).toEqual([])
       const live = { ...swarm, secrets: [there(null)] }
@@ -340,7 +340,7 @@ describe('secrets and configs', () => {
     })
   })
 
-  it('that cannot be read are checked by the engine on deploying, which is said', () => {
+  it('get a note if only Docker can compare their value', () => {
     const plan = planObjects('secret', wish, { ...swarm, secrets: [there(null)] }, facts)
     expect(plan).toMatchObject({
       findings: [{ severity: 'note', code: 'plan.secretUnread' }],
@@ -349,7 +349,7 @@ describe('secrets and configs', () => {
     })
   })
 
-  it('whose value was not kept stay as they are live, and are missed where they are gone', () => {
+  it('keep the live value if none was stored, and are an error if they no longer exist', () => {
     const live = { ...swarm, secrets: [there(null)] }
     const gone = { ...facts, given: () => false }
     expect(planObjects('secret', wish, live, gone)).toMatchObject({
@@ -361,14 +361,14 @@ describe('secrets and configs', () => {
 })
 
 describe('names and modes', () => {
-  it('longer than the engine takes are an error', () => {
+  it('a name over Docker’s length limit is an error', () => {
     const name = `shop_${'x'.repeat(59)}`
     const found = findNames({ ...requests, services: [{ key: 'x', name, spec: {} }] })
     expect(found).toMatchObject([{ severity: 'error', code: 'plan.nameTooLong', item: name }])
     expect(findNames({ ...requests, configs: [{ name, body: {} }] })).toEqual([])
   })
 
-  it('a mode that cannot change is an error', () => {
+  it('changing the mode is an error', () => {
     const live = {
       id: 's',
       version: 1,
@@ -391,7 +391,7 @@ describe('names and modes', () => {
   })
 })
 
-describe('a service of the files', () => {
+describe('a planned service', () => {
   const wanted = (name: string, template: object) => ({
     key: name,
     name: `green_${name}`,
@@ -401,7 +401,7 @@ describe('a service of the files', () => {
     image: 'web:9',
   })
 
-  it('whose name in a network another stack has, too, is told its own', () => {
+  it('gets a warning if it shares a network alias with another stack', () => {
     const template = (target: string) => ({ Networks: [{ Target: target, Aliases: ['db'] }] })
     const blue = {
       id: 'b',
@@ -416,7 +416,8 @@ describe('a service of the files', () => {
     expect(findSharedNames([wanted('db', template('common'))], 'green', live)).toMatchObject([
       {
         item: 'green_db',
-        message: 'In the network common, db also stands for blue_db: requests reach either.',
+        message:
+          'On the network common, db also resolves to blue_db, so requests may reach the wrong service.',
         hint: expect.stringContaining('Use green_db'),
       },
     ])
@@ -433,7 +434,7 @@ describe('a service of the files', () => {
     ])
   })
 
-  it('is told of a first health check that an old engine makes late', () => {
+  it('gets a warning if an old Docker version delays its first health check', () => {
     const check = { Test: ['CMD', 'true'], Interval: 300e9, StartInterval: 5e9, StartPeriod: 60e9 }
     const service = wanted('web', { ContainerSpec: { Healthcheck: check } })
     const [old, current] = ['20.10.24', '28.5.1'].map((engineVersion) => sampleNode({ engineVersion }))
@@ -444,7 +445,7 @@ describe('a service of the files', () => {
   })
 })
 
-it('a service that a rule scales by load keeps its replicas', () => {
+it('an autoscaled service keeps its replica count', () => {
   const spec = (Replicas: number) => ({ Name: 'shop_web', Mode: { Replicated: { Replicas } } })
   const asked = { ...requests, services: [{ key: 'web', name: 'shop_web', spec: spec(2) }] }
   const live = [{ id: 'w', name: 'shop_web', spec: spec(5) }]

@@ -1,4 +1,4 @@
-// Stacks, out of the live picture's services and the networks.
+// Docker has no stack objects, so stacks are derived from services and networks.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'

@@ -1,4 +1,4 @@
-// Plans between being shown and being deployed: everything that will be sent, secrets too, in memory only.
+// Holds plans between review and deploy. They contain secrets, so they are only kept in memory.
 import type { FieldDigests } from '../services/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { NewObjectName, StackPlan, StackSource } from '../../../shared/model/stack.ts'
@@ -6,19 +6,18 @@ import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
 import type { LiveObject, LiveService } from './liveStack.ts'
 import type { VolumeFill } from './volumeFiles.ts'
 
-/** One service as it will be sent. */
 export interface WantedService {
   readonly key: string
   readonly name: string
-  /** Whole; its secrets and configs by name, their ids are filled in when they are known. */
+  /** Refers to secrets and configs by name. Their IDs are added during the deploy. */
   readonly spec: Json
-  /** As the plan saw it; null where it is not there. */
+  /** The service at planning time, or null if it did not exist. */
   readonly live: LiveService | null
-  /** Whether anything differs. */
+  /** False if the deploy can skip this service. */
   readonly changes: boolean
-  /** As the file names it: whose registry login goes along. */
+  /** The image as written in the file, which determines the registry credentials to send. */
   readonly image: string
-  /** The registry login that is known here does not go along: see `keepsLogin`. */
+  /** If true, the stored registry credentials are not sent. See `keepsCredentials`. */
   readonly keepsLogin?: boolean
   /** Why the registry did not return the image. */
   readonly lookupError?: string
@@ -30,31 +29,31 @@ export interface WantedObject {
   readonly name: string
   readonly body: Json
   readonly live: LiveObject | null
-  /** `check`: nothing differs as far as can be seen; the engine is asked whether a secret's value is still that one. */
+  /** `check`: no change is visible, so Docker is asked to confirm that the secret's value is the same. */
   readonly verb: 'create' | 'update' | 'check' | 'leave'
-  /** What to call it where the engine refuses to change its content. */
+  /** The name to suggest if Docker refuses to change the content. */
   readonly newName?: NewObjectName
 }
 
 export interface HeldPlan {
   readonly plan: StackPlan
   readonly swarmId: string
-  /** As it will be written down, but for `env`, which is sealed. */
+  /** Stored with the revision, except for `env`, which is encrypted separately. */
   readonly source: StackSource
-  /** Files that only secrets read: never stored. */
+  /** Files that are used only by secrets. They are never stored. */
   readonly secretFiles: readonly string[]
   /** To be created. */
   readonly networks: StackRequests['networks']
-  /** Listed when the plan was made: the engine lists one for some seconds after the swarm removed it. */
+  /** Networks that seemed to exist at planning time. Docker still lists a removed network for a few seconds. */
   readonly listedNetworks: StackRequests['networks']
   readonly objects: readonly WantedObject[]
   readonly services: readonly WantedService[]
-  /** Files for volumes that are not there yet, by node. */
+  /** Files to copy into new volumes, per node. */
   readonly fills?: readonly VolumeFill[]
   readonly removed: readonly LiveService[]
-  /** Services that go before the others, since their ports are taken over. */
+  /** Services that must be removed first because another service takes over their ports. */
   readonly removedFirst: ReadonlySet<string>
-  /** What each field will be: by item, by field, a digest; to tell later what was changed by hand. */
+  /** A digest of each field of each item, used later to detect drift. */
   readonly digests: FieldDigests
   /** Variables without a value or a default, which were replaced with an empty string. */
   readonly unsetVariables?: readonly string[]
@@ -79,17 +78,17 @@ export class HeldPlans {
     }
   }
 
-  /** Errors: `stack.planGone` where it is older than an hour, of another connection or stack, or was never made. */
+  /** Errors: `stack.planGone` if the plan is unknown, has expired, or belongs to another connection or stack. */
   get(id: string, connectionId: string, stack: string): HeldPlan {
     this.#drop()
     const found = this.#held.get(id)?.plan
     if (found === undefined || found.plan.connectionId !== connectionId || found.plan.stack !== stack) {
-      throw new AppError('stack.planGone', `This plan for ${stack} is no longer held.`)
+      throw new AppError('stack.planGone', `This plan for ${stack} is no longer available.`)
     }
     return found
   }
 
-  /** A plan that was deployed is not deployed twice. */
+  /** Prevents a plan from being deployed twice. */
   drop(id: string): void {
     this.#held.delete(id)
   }

@@ -1,4 +1,4 @@
-// Going back runs the images of then: by now, a tag may name another one.
+// A rollback pins the exact images that the revision ran, because their tags may have moved since.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { withAt } from '../../../shared/util/json.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
@@ -13,9 +13,9 @@ const markOf = (image: string): string | undefined =>
   digestsOf(serviceFields(withAt({}, path, image)))['image']
 
 /**
- * The image that a revision deployed each service with, by the service's name; without those that are not known. Revisions of
- * older releases hold only a mark of it, by which it is found among the images that the service is known to have used.
- * @param uses any service's
+ * Returns the image that a revision deployed, by service name, omitting unknown images. Older releases stored
+ * only a fingerprint, which is matched against the images that the service is known to have used.
+ * @param uses the image history of all services
  */
 export function imagesThen(
   { document }: KeptRevision,
@@ -38,7 +38,6 @@ export function imagesThen(
   )
 }
 
-/** The same services with those images instead of tags. */
 export const withImages = (requests: StackRequests, images: ReadonlyMap<string, string>): StackRequests => ({
   ...requests,
   services: requests.services.map((each) => {
@@ -47,7 +46,7 @@ export const withImages = (requests: StackRequests, images: ReadonlyMap<string, 
   }),
 })
 
-/** Tags that may name another image than they did then. @param digests what the plan makes of each service */
+/** Finds tags that may have moved since the revision. @param digests the field digests of the new plan */
 export function findMovedTags(
   { document, revision }: KeptRevision,
   services: StackRequests['services'],
@@ -61,8 +60,8 @@ export function findMovedTags(
       {
         severity: 'warning',
         code: 'plan.tagMoved',
-        message: `${image} may be another image by now than in revision ${revision.number}, and which one ran then is not known.`,
-        hint: `To run a certain one, name it by its digest in the file: ${image}@sha256:…`,
+        message: `${image} may point to a different image than in revision ${revision.number}, and the original digest is unknown.`,
+        hint: `To run a specific image, pin its digest in the file: ${image}@sha256:…`,
         item: name,
         place: null,
       },

@@ -84,7 +84,7 @@ export function createStacksFeature(
       // A deploy or rollback during the clone makes the comparison stale.
       return readHistory()[0]?.revision.id === history[0]?.revision.id ? news : null
     },
-    /** Undefined where it was not deployed from one. */
+    /** Returns undefined if the stack was not deployed from a repository. */
     repositoryOf: (connectionId: string, stack: string) => {
       const history = stacks.revisions.list(clusters.picture(connectionId)?.info?.swarmId ?? '', stack)
       const url = lastReadFromGit(history.map(({ revision }) => revision))?.url

@@ -1,4 +1,3 @@
-// What is kept of plans and deploys, how long, and what never is.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -41,7 +40,7 @@ const held = (id: string): HeldPlan => ({
 })
 
 describe('plans', () => {
-  it('are held for an hour, for their own connection and stack', () => {
+  it('are valid for one hour, and only for their connection and stack', () => {
     const clock = { now: 0 }
     const plans = new HeldPlans(() => clock.now)
     plans.hold(held('p1'))
@@ -50,16 +49,16 @@ describe('plans', () => {
       ['c2', 'shop'],
       ['c1', 'blog'],
     ] as const) {
-      expect(() => plans.get('p1', connection, stack)).toThrow(/no longer held/)
+      expect(() => plans.get('p1', connection, stack)).toThrow(/no longer available/)
     }
     clock.now = 60 * 60_000
-    expect(() => plans.get('p1', 'c1', 'shop')).toThrow(/no longer held/)
+    expect(() => plans.get('p1', 'c1', 'shop')).toThrow(/no longer available/)
   })
 
-  it('are at most 50, the oldest go', () => {
+  it('are limited to the newest 50', () => {
     const plans = new HeldPlans()
     for (let index = 0; index < 51; index += 1) plans.hold(held(`p${index}`))
-    expect(() => plans.get('p0', 'c1', 'shop')).toThrow(/no longer held/)
+    expect(() => plans.get('p0', 'c1', 'shop')).toThrow(/no longer available/)
     expect(plans.get('p1', 'c1', 'shop').plan.id).toBe('p1')
   })
 })
@@ -92,7 +91,7 @@ describe('revisions', () => {
   }
   const one = { stack: 'shop', who: 'ada', via: 'rest', document } as const
 
-  it('are numbered a stack and swarm, newest first, with their outcome', () => {
+  it('are numbered per stack and swarm, and listed newest first with their outcome', () => {
     const table = revisionTable(database())
     const first = table.add('w1', one)
     const second = table.add('w1', one)
@@ -107,7 +106,7 @@ describe('revisions', () => {
     expect(table.get('nothing')).toBeNull()
   })
 
-  it('are at most 50 a stack, and their numbers go on', () => {
+  it('are limited to 50 per stack, without reusing numbers', () => {
     const table = revisionTable(database())
     for (let index = 0; index < 52; index += 1) table.add('w1', one)
     const numbers = table.list('w1', 'shop').map(({ revision }) => revision.number)
@@ -115,7 +114,7 @@ describe('revisions', () => {
     expect([numbers[0], numbers.at(-1)]).toEqual([52, 3])
   })
 
-  it('that a program left running become detached once it is gone, and no sooner', () => {
+  it('become detached only after the deploying process has exited', () => {
     const kept = database()
     const { id } = revisionTable(kept).add('w1', one)
     expect(revisionTable(kept).get(id)?.revision).toMatchObject({ outcome: 'detached' })
@@ -130,14 +129,14 @@ describe('revisions', () => {
     expect(outcome(false)).toBe('converged')
   })
 
-  it('that an older release left running become detached, though it wrote down no program', () => {
+  it('become detached if an older release left them running without recording its process', () => {
     const kept = database()
     const { id } = revisionTable(kept).add('w1', one)
     kept.exec(`UPDATE stack_revisions SET document = json_remove(document, '$.program')`)
     expect(revisionTable(kept, () => true).get(id)?.revision.outcome).toBe('detached')
   })
 
-  it('hold neither files of secrets nor variables given beside the files', () => {
+  it('contain neither secret files nor variable values', () => {
     const source = {
       files: [
         { path: 'a.yml', text: 'x', encoding: 'utf8' as const },
@@ -148,13 +147,13 @@ describe('revisions', () => {
       profiles: [],
     }
     expect(JSON.stringify(withoutSecrets(source, ['key.txt']))).not.toContain('hush')
-    // What stays as it is live is named by the revision anew, not by what was sent.
+    // `kept` is rebuilt from the revision's secret files, so the submitted list is not stored.
     expect(withoutSecrets({ ...source, kept: ['key.txt'] }, ['key.txt'])).not.toHaveProperty('kept')
   })
 })
 
-describe('variables given beside the files', () => {
-  it('are sealed as passwords are, asked for by name, and forgotten with their revision', async () => {
+describe('a revision’s variables', () => {
+  it('are encrypted, read by name, and deleted with the revision', async () => {
     const sealed = new Map<string, string>()
     const variables = keptVariables({
       keep: async (owner, _, text) => void sealed.set(owner, text),

@@ -1,4 +1,4 @@
-// Whose registry login a deploy gives a service: a login that works is never replaced by one that nobody checked.
+// A deploy must never replace working registry credentials with unverified ones.
 import { expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
@@ -19,29 +19,29 @@ const refused: ResolvedImage = { ...found, isLoginRefused: true }
 
 it.each([
   ['its image was not looked up', web, 'ghcr.io/shop/web:1', null],
-  ['not even a new tag was looked up', web, 'ghcr.io/shop/web:2', null],
-  ['the registry did not answer', web, 'ghcr.io/shop/web:1', silent],
-  ['the registry refuses the one known here', web, 'ghcr.io/shop/web:1', refused],
-  ['another registry refuses the one known here', web, 'registry.lab:5000/web:1', refused],
-  ['it would be a new service, and the registry refuses the login', null, 'ghcr.io/shop/web:1', refused],
-])('a service is not given the login known here where %s', (_, live, image, lookedUp) => {
+  ['its new tag was not looked up', web, 'ghcr.io/shop/web:2', null],
+  ['the registry did not respond', web, 'ghcr.io/shop/web:1', silent],
+  ['the registry rejects them', web, 'ghcr.io/shop/web:1', refused],
+  ['its new registry rejects them', web, 'registry.lab:5000/web:1', refused],
+  ['it is new and the registry rejects them', null, 'ghcr.io/shop/web:1', refused],
+])('a service does not get the stored credentials if %s', (_, live, image, lookedUp) => {
   expect(keepsLogin(live, image, lookedUp)).toBe(true)
 })
 
 it.each([
-  ['the registry has just taken it', web, 'ghcr.io/shop/web:2', found],
-  ['its own is for another registry', web, 'registry.lab:5000/web:1', null],
-  ['its own image is a public one of that registry', running('nginx'), 'acme/app:1', null],
-  ['it is new, whether anybody checked it or not', null, 'ghcr.io/shop/web:1', silent],
-])('a service is given the login known here where %s', (_, live, image, lookedUp) => {
+  ['the registry has just accepted them', web, 'ghcr.io/shop/web:2', found],
+  ['it moves to another registry', web, 'registry.lab:5000/web:1', null],
+  ['it moves from a public image on the same registry', running('nginx'), 'acme/app:1', null],
+  ['it is new, even if they are unverified', null, 'ghcr.io/shop/web:1', silent],
+])('a service gets the stored credentials if %s', (_, live, image, lookedUp) => {
   expect(keepsLogin(live, image, lookedUp)).toBe(false)
 })
 
-it('Docker Hub is one registry, however an image names it', () => {
+it('treats all names for Docker Hub as one registry', () => {
   expect(keepsLogin(running('shop/web:1'), 'docker.io/shop/web:2', null)).toBe(true)
 })
 
-it('an image that somebody changed by hand, and that the deploy leaves, is not given the login for the one of the file', () => {
+it('does not send credentials for the file’s image if the deploy keeps a manually changed image', () => {
   const spec = (image: string) => ({
     Name: 'shop_web',
     Labels: { 'com.docker.stack.image': 'registry.corp/web:1' },
@@ -67,18 +67,18 @@ it('an image that somebody changed by hand, and that the deploy leaves, is not g
 
 const withLogin = { ...found, login: 'new' }
 
-it('a service is sent for its login alone where that is another than it was last sent with from here', () => {
+it('updates a service if only its credentials have changed', () => {
   const sentWith = (last: string) => (id: string, login: string) => (id === 's1' ? login === last : null)
   const isNewer = (last: string) => isLoginNewer(web, 'ghcr.io/shop/web:1', withLogin, sentWith(last))
   expect([isNewer('old'), isNewer('new')]).toEqual([true, false])
 })
 
 it.each([
-  ['it is not known what it was sent with, as where CI deployed it', web, withLogin, null],
-  ['the registry refuses the one known here', web, { ...withLogin, isLoginRefused: true }, false],
-  ['the registry did not answer', web, { ...withLogin, warning: 'no answer' }, false],
-  ['none is known here', web, { ...withLogin, login: null }, false],
-  ['it was not looked up', web, null, false],
-])('and not where %s', (_, live, lookedUp, isSame) => {
+  ['the service’s are unknown, as after a deploy from CI', web, withLogin, null],
+  ['the registry rejects them', web, { ...withLogin, isLoginRefused: true }, false],
+  ['the registry did not respond', web, { ...withLogin, warning: 'no answer' }, false],
+  ['none are stored', web, { ...withLogin, login: null }, false],
+  ['the image was not looked up', web, null, false],
+])('does not renew credentials if %s', (_, live, lookedUp, isSame) => {
   expect(isLoginNewer(live, 'ghcr.io/shop/web:1', lookedUp, () => isSame)).toBe(false)
 })

@@ -1,4 +1,4 @@
-// Whose registry login a service goes on with when it is deployed: the one it has, or the one that is known here.
+// Decides whether a deploy sends Swarmdeck's registry credentials or lets a service keep its own.
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { ownLogin, type OwnLogin } from '../registries/index.ts'
@@ -7,10 +7,11 @@ import type { LiveService } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 
 /**
- * Whether the login that is known here stays here. What a live service has may be newer, as where CI deployed it, and nobody
- * can read it to compare: it is replaced only by one that the registry has just taken, or where it was for another repository.
- * A new service has none to lose.
- * @param image as it is sent @param found null where it was not looked up
+ * Returns true if the stored credentials must not be sent. A running service may have newer ones, for example
+ * from CI, and Docker does not reveal them. They are replaced only if the registry has just accepted the stored
+ * credentials, or if the repository changes. A new service has none to lose.
+ * @param image the image that will be deployed
+ * @param found null if the image was not looked up
  */
 export function keepsLogin(live: LiveService | null, image: string, found: ResolvedImage | null): boolean {
   if (found?.isLoginRefused === true) return true
@@ -21,13 +22,13 @@ export function keepsLogin(live: LiveService | null, image: string, found: Resol
   return !wasTaken && runs.registry === asked.registry && runs.path === asked.path
 }
 
-/** Which of its logins a live service goes on with where none goes along. */
+/** Selects the spec whose credentials a service reuses if none are sent. */
 export const ownLoginOf = ({ spec, imageBefore = '' }: LiveService, image: string): OwnLogin =>
   ownLogin(image, imageOf(spec), imageBefore)
 
 /**
- * Whether a service is sent for the sake of its login alone, as after a password changed: with the old one no node could pull
- * its image any more. Only where the one known here is known to be another than it was last sent with from here.
+ * Whether a service needs an update only to renew its credentials, so that nodes can still pull its image after
+ * a password change. True only if the stored credentials are known to differ from the ones last sent.
  */
 export function isLoginNewer(
   live: LiveService | null,

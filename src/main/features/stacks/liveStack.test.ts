@@ -1,4 +1,4 @@
-// Services on `host`: the swarm has a network of that name under an id that GET /networks never lists.
+// The swarm has its own `host` network, with an ID that GET /networks never lists.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { canonical } from '../services/canonical.ts'
@@ -15,7 +15,7 @@ const service = (name: string, target: string) => ({
   Spec: { Name: name, ...spec(target) },
 })
 
-/** @param networks what GET /networks/{id} knows besides those listed */
+/** @param networks responses to GET /networks/{id} for unlisted networks */
 async function read(networks: Readonly<Record<string, unknown>>) {
   fake = await fakeEngine(({ path }) => {
     const lists: Readonly<Record<string, unknown>> = {
@@ -35,7 +35,7 @@ async function read(networks: Readonly<Record<string, unknown>>) {
   return { live, looked }
 }
 
-it('are on what the file calls host, which is asked for once', async () => {
+it('resolves the swarm’s host network with a single request', async () => {
   const { live, looked } = await read({
     '/networks/swarm-host': {
       Id: 'swarm-host',
@@ -53,7 +53,7 @@ it('are on what the file calls host, which is asked for once', async () => {
   expect(looked).toEqual(['/networks/swarm-host'])
 })
 
-it('are read all the same where the engine does not tell its name', async () => {
+it('still reads services if their network cannot be inspected', async () => {
   const { live } = await read({})
   expect([live.services.length, live.networks.length]).toEqual([3, 2])
 })

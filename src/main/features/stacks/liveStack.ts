@@ -1,4 +1,4 @@
-// What is there of a stack, and around it, as the engine gives it.
+// Reads the current services, networks, secrets and configs directly from Docker.
 import { z } from 'zod'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
@@ -11,15 +11,15 @@ import { flag, labelMap, list, listOf, parseRecord, stackOf, text } from '../../
 
 export interface LiveService {
   readonly id: string
-  /** Version.Index: an update sends the one it was read at. */
+  /** Version.Index, which an update must send back. */
   readonly version: number
   readonly name: string
   readonly stack: string | null
   readonly labels: Readonly<Record<string, string>>
   readonly spec: Json
-  /** The image before its last update; empty where there was none. */
+  /** The image before the last update. Empty if the service was never updated. */
   readonly imageBefore?: string
-  /** Endpoint.Ports: published as the engine gave them out, also those that it chose itself. */
+  /** Endpoint.Ports, which includes the ports that Docker assigned automatically. */
   readonly endpointPorts?: readonly unknown[]
   readonly standing: Standing
 }
@@ -42,12 +42,12 @@ export interface LiveObject {
   readonly name: string
   readonly stack: string | null
   readonly labels: Readonly<Record<string, string>>
-  /** base64; null for secrets, which are never given back. */
+  /** Base64. Null for secrets, because Docker never returns their data. */
   readonly data: string | null
   readonly spec: Json
 }
 
-/** All of the swarm's, not only the stack's: ports and names are taken by others too. */
+/** Covers the whole swarm, because ports and names can conflict with other stacks. */
 export interface LiveSwarm {
   readonly services: readonly LiveService[]
   readonly networks: readonly LiveNetwork[]
@@ -78,7 +78,7 @@ const objectRecord = z.looseObject({
   Spec: z.looseObject({ Name: z.string(), Labels: labelMap, Data: z.string().nullish() }),
 })
 
-/** GET /services, /networks, /secrets, /configs, and /networks/{id} of those not listed. Errors: those of the engine. */
+/** Also inspects networks that services use but GET /networks omits. */
 export async function readLiveSwarm(engine: Engine, signal: AbortSignal): Promise<LiveSwarm> {
   const all = async (path: string, about: string, query = {}): Promise<unknown[]> =>
     listOf(await askJson(engine, { path, query, about }, signal), about)
@@ -102,7 +102,6 @@ export async function readLiveSwarm(engine: Engine, signal: AbortSignal): Promis
   }
 }
 
-/** One service of GET /services or GET /services/{id}. */
 export function liveService(raw: unknown): LiveService {
   const record = parseRecord(serviceRecord, raw, 'a service')
   const { ID: id, Version, Spec } = record

@@ -1,4 +1,3 @@
-// What a plan learns from the nodes themselves, and that none of them can hold it up.
 import { afterEach, beforeAll, expect, it } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -19,7 +18,7 @@ const containers = [
   { Id: 'c', Names: ['/inner'], State: 'running', Ports: [{ PrivatePort: 80, Type: 'tcp' }] },
 ]
 
-/** Of the nodes only node1 answers; the others stay silent. */
+/** Only node1 responds. The other nodes hang. */
 async function look(volumes: readonly string[], ports: readonly string[], ...others: readonly string[]) {
   fake = await fakeEngine(({ path }) => ({
     body: path === '/volumes' ? { Volumes: [{ Name: 'shop_data' }, { Name: 'other' }] } : containers,
@@ -43,7 +42,7 @@ async function look(volumes: readonly string[], ports: readonly string[], ...oth
   return { ...seen, took: performance.now() - begun, asked: fake.requests.map(({ path }) => path) }
 }
 
-it('is from one list of containers a node, for volumes and ports alike', async () => {
+it('lists containers once per node for both volumes and ports', async () => {
   const { volumes, holders, asked } = await look(['shop_data'], ['80/tcp'])
   expect(asked.toSorted()).toEqual(['/containers/json', '/volumes'])
   expect([...volumes.keys()]).toEqual(['node1'])
@@ -51,7 +50,7 @@ it('is from one list of containers a node, for volumes and ports alike', async (
   expect(holders.get('node1')).toEqual([{ container: 'nginx', service: null, port: '80/tcp' }])
 })
 
-it('is waited for a moment only where no volume is asked for, and not at all where nothing is', async () => {
+it('uses a short timeout for ports only, and sends nothing for an empty query', async () => {
   const { volumes, holders, took, asked } = await look([], ['80/tcp'], 'node2')
   expect(asked).toEqual(['/containers/json'])
   expect([volumes.size, holders.size]).toEqual([0, 1])

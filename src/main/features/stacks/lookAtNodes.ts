@@ -1,5 +1,5 @@
-// Asks the nodes, over their own links, for what only they know: which volumes of a stack they have, and which containers hold
-// ports that it publishes. Nodes that do not answer soon are left out.
+// Queries each node for facts that managers do not have: the stack's volumes, and containers that use its
+// published ports. Slow nodes are skipped.
 import type { ActionTools, SeenVolume, SeenVolumes } from '../../core/actions/tools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { stackOf } from '../../core/docker/fields.ts'
@@ -7,37 +7,37 @@ import { engineContainers, engineVolumes, type EngineContainer } from '../storag
 import { each } from '../../core/jobs/several.ts'
 import { optionsWithDriver } from './wantedVolumes.ts'
 
-/** A plan waits no longer than this for all nodes together; milliseconds. */
+/** For all nodes together. */
 const patienceMs = 4000
-/** The same where only ports are asked for: a warning more is not worth a long wait. */
+/** Port checks only produce warnings, which are not worth a long wait. */
 const shortPatienceMs = 1000
 const atOnce = 8
 
 /** A running container that has published a port on its node. */
 export interface PortHolder {
   readonly container: string
-  /** The swarm service whose task it is, or null. */
+  /** Null for a standalone container. */
   readonly service: string | null
-  /** As in `80/tcp`. */
+  /** For example, `80/tcp`. */
   readonly port: string
 }
 
 export interface SeenNodes {
   readonly volumes: SeenVolumes
-  /** By the node's id. */
+  /** By node ID. */
   readonly holders: ReadonlyMap<string, readonly PortHolder[]>
 }
 
 export interface NodeWish {
-  /** Names, besides those that the stack made. */
+  /** Volume names to look for, in addition to the volumes that the stack created. */
   readonly volumes: ReadonlySet<string>
-  /** As in `80/tcp`. */
+  /** For example, `80/tcp`. */
   readonly ports: ReadonlySet<string>
   /** Only these nodes; all if omitted. */
   readonly nodeIds?: readonly string[] | undefined
 }
 
-/** GET /containers/json of every node that is ready, and GET /volumes where the stack has any. Never fails. */
+/** Lists the containers of every ready node, and its volumes if the stack has any. Never throws. */
 export async function lookAtNodes(
   state: ClusterState,
   stack: string,
@@ -72,15 +72,15 @@ export async function lookAtNodes(
         }),
       )
     } catch {
-      // What cannot be asked is told as unread; the volumes page says why.
+      // The plan reports this node as not checked. The Volumes page shows the reason.
     }
   })
-  // A node that neither answers nor refuses must not hold the plan.
+  // A node that hangs must not block the plan.
   await Promise.race([
     asking,
     new Promise((resolve) => limit.addEventListener('abort', resolve, { once: true })),
   ])
-  // What still comes in is too late for this plan.
+  // Return copies, so that late responses cannot change the plan.
   return { volumes: new Map(volumes), holders: new Map(holders) }
 }
 
@@ -88,7 +88,7 @@ const holdersOf = (containers: readonly EngineContainer[], ports: ReadonlySet<st
   containers
     .filter(({ running }) => running)
     .flatMap(({ name, service, ports: published }) =>
-      // IPv4 and IPv6 are listed one by one.
+      // Docker lists IPv4 and IPv6 bindings separately.
       [...new Set(published)]
         .filter((port) => ports.has(port))
         .map((port) => ({ container: name, service, port })),

@@ -1,19 +1,19 @@
-// Asks the registries, through the engine, what the images of a stack are now: each once, a few at a time.
+// Resolves a stack's images in their registries through Docker, once each and a few at a time.
 import type { Engine } from '../../core/docker/engine.ts'
 import { resolveImage, unresolved, type ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { RegistryLogins } from '../../core/images/credentials.ts'
 import { each } from '../../core/jobs/several.ts'
 
-/** One registry has this long; milliseconds. The engine itself waits far longer for one that is silent. */
+/** Per image. Docker itself waits much longer for an unresponsive registry. */
 const patienceMs = 15_000
 const atOnce = 6
 
 export interface LookedUpImage extends ResolvedImage {
-  /** The login that it was looked up with; null where none is known here. */
+  /** The credentials used for the lookup, or null if none are stored. */
   readonly login: string | null
 }
 
-/** @returns by the image as asked; one that could not be looked up has its `warning` */
+/** The result is keyed by the requested name. A failed lookup has a `warning`. */
 export async function lookUpImages(
   engine: Engine,
   images: readonly string[],
@@ -29,7 +29,7 @@ export async function lookUpImages(
     } catch (error) {
       signal.throwIfAborted()
       if (!limit.aborted) throw error
-      const reason = `Its registry did not answer within ${patienceMs / 1000} s.`
+      const reason = `Its registry did not respond within ${patienceMs / 1000} s.`
       found.set(image, { ...unresolved(image, 'unreachable', reason), login })
     }
   })

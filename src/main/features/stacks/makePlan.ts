@@ -1,4 +1,4 @@
-// Makes a plan: what files want against what is live, and what stands in the way. Changes nothing.
+// Creates a plan by comparing the files with the live swarm and checking for problems. Read-only.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import type { PlanFinding, PlanItem, StackPlan, StackSource } from '../../../shared/model/stack.ts'
@@ -61,24 +61,24 @@ import { wantedVolumes } from './wantedVolumes.ts'
 export interface PlanWish {
   readonly connectionId: string
   readonly stack: string
-  /** As it will be written down. */
+  /** The source in the form that will be stored. */
   readonly source: StackSource
-  /** All that are at hand, those of volumes too. */
+  /** All available files, including those to copy into volumes. */
   readonly files: StackSource['files']
   readonly file: ComposeFile
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
-  /** Whether the value of this secret is there; on going back to a revision it is not. */
+  /** False in a rollback, because secret values are not stored. */
   readonly secretGiven: (name: string) => boolean
   /**
-   * Whether a live secret, by its id, was deployed from here with this data, or a service with this registry login; null where
-   * that is not known.
+   * Whether Swarmdeck deployed the secret with this data, or the service with these registry credentials.
+   * Returns null if unknown.
    */
   readonly isSameSecret: (id: string, data: string) => boolean | null
-  /** The revision whose images are to run again. */
+  /** The revision whose images should be pinned. */
   readonly goesBackTo?: KeptRevision
   readonly isUnattended?: boolean
-  /** Besides what planning finds: warnings of loading, an older file. */
+  /** Extra findings to include, such as loader warnings or an outdated file. */
   readonly findings: readonly PlanFinding[]
 }
 
@@ -86,17 +86,17 @@ export interface PlanParts {
   readonly engine: Engine
   readonly state: ClusterState
   readonly logins: RegistryLogins
-  /** What was deployed from here, newest first. */
+  /** Newest first. */
   readonly history: readonly KeptRevision[]
   /** Images that services are known to have used. */
   readonly uses: () => readonly ImageUse[]
-  /** What only the nodes know; see `lookAtNodes`. */
+  /** See `inspectNodes`. */
   readonly nodes: (wish: NodeWish) => Promise<SeenNodes>
   readonly scaledByLoad: ScaledByLoad
   readonly lastLocation: AssessmentDeps['lastLocation']
 }
 
-/** Errors: `compose.invalid` for what only converting finds, those of the engine. */
+/** Errors: `compose.invalid` if the file cannot be converted to specs, or any Docker error. */
 export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSignal): Promise<HeldPlan> {
   const { engine, state, logins, history } = parts
   const { stack, file, source, prune, resolveImage, connectionId, goesBackTo } = wish
@@ -265,11 +265,12 @@ const commandOf = ({ source, stack, prune, resolveImage }: PlanWish): string =>
     stack,
   ])
 
-// Tells tasks that are about to run from those that ended for good, which GET /services counts alike as not running.
-
 const taskRecord = z.looseObject({ ServiceID: z.string() })
 
-/** The same with `standing.running` counting what is to run, too: GET /tasks, asked only where a service of `stack` lacks tasks. */
+/**
+ * Counts starting tasks as running, because GET /services does not distinguish them from tasks that exited
+ * permanently. Lists tasks only if a service of the stack is short of replicas.
+ */
 async function withTasksUnderWay(
   engine: Engine,
   live: LiveSwarm,
@@ -298,7 +299,7 @@ async function withTasksUnderWay(
   }
 }
 
-// Services that the files lead from a rotated secret or config back to an older version of it, with what that holds. Pure.
+/** Finds services that the files would revert from a rotated secret or config to an older version. */
 
 export function findOlderObjects(
   items: readonly PlanItem[],
@@ -320,7 +321,7 @@ export function findOlderObjects(
           return each.kind === kind && was.base === base && was.version > version
         })
         if (newer === undefined) return []
-        // One that the stack made is removed with it: called external, it would be missing then.
+        // An object that the stack created is removed with the stack, so it must not be marked external.
         const isOwn = (kind === 'secret' ? live.secrets : live.configs).some(
           (each) => each.name === newer.object && each.stack === stack,
         )
@@ -328,8 +329,8 @@ export function findOlderObjects(
           {
             severity: 'warning',
             code: 'plan.olderObject',
-            message: `${service} goes back from ${kind} ${newer.object} to ${object}, with what that holds.`,
-            hint: `To stay with ${newer.object}, set ${isOwn ? '' : 'external: true and '}name: ${newer.object} at this ${kind} in the file.`,
+            message: `${service} will revert from ${kind} ${newer.object} to the older ${object}.`,
+            hint: `To keep ${newer.object}, set ${isOwn ? '' : 'external: true and '}name: ${newer.object} for this ${kind} in the file.`,
             item: service,
             place: null,
           },
@@ -338,9 +339,7 @@ export function findOlderObjects(
   })
 }
 
-// What a stack needs and does not make itself: networks, secrets and configs that must be there before.
-
-/** These are of every engine, and no network of the swarm. */
+/** Every Docker engine has these networks, so they need no check. */
 const builtIn = new Set(['host', 'bridge', 'none', 'default', ''])
 
 const missing = (code: string, message: string, hint: string, item: string): PlanFinding => ({
@@ -362,19 +361,19 @@ export function findExternals(requests: StackRequests, live: LiveSwarm): PlanFin
       local === undefined
         ? missing(
             'plan.networkMissing',
-            `The external network ${name} is not there.`,
+            `The external network ${name} does not exist.`,
             `Create it first: docker network create -d overlay ${name}`,
             name,
           )
         : missing(
             'plan.networkScope',
-            `The external network ${name} is one of a single machine (${local.driver}), and a service needs one of the swarm.`,
-            'Create an overlay network and name that one.',
+            `The external network ${name} is local to one node (${local.driver}), but services need a swarm-wide network.`,
+            'Create an overlay network and use it instead.',
             name,
           ),
     ]
   })
-  // What is declared and used by no service is not asked for, as with networks and with the docker CLI.
+  // Like the Docker CLI, ignore objects that are declared but not used by any service.
   const used = requests.services.map(({ spec }) => usedObjects(spec))
   const objects = (['secret', 'config'] as const).flatMap((kind) => {
     const needed = new Set(used.flatMap((each) => each[`${kind}s`]))
@@ -386,7 +385,7 @@ export function findExternals(requests: StackRequests, live: LiveSwarm): PlanFin
       .map((name) =>
         missing(
           `plan.${kind}Missing`,
-          `The external ${kind} ${name} is not there.`,
+          `The external ${kind} ${name} does not exist.`,
           `Create the ${kind} first.`,
           name,
         ),

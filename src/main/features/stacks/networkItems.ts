@@ -1,4 +1,4 @@
-// Networks of the plan. One that is there is never changed, as the docker CLI leaves it.
+// Plans a stack's networks. Like the Docker CLI, a deploy never updates an existing network.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { nodesNetworkFault, subnetFaults } from '../../../shared/network/networkCheck.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
@@ -14,7 +14,7 @@ interface Surroundings {
   readonly nodes: ReadonlyArray<{ readonly hostname: string; readonly address: string }>
 }
 
-/** @returns as `wanted` those to be created */
+/** `wanted` in the result lists the networks to create. */
 export function planNetworks(
   requests: StackRequests['networks'],
   live: readonly LiveNetwork[],
@@ -40,7 +40,7 @@ export function planNetworks(
         id: found.id,
         verb: 'leave' as const,
         fields: [],
-        note: differ.length === 0 ? '' : 'Stays as it is',
+        note: differ.length === 0 ? '' : 'Will not be changed',
       },
       finding: differ.length === 0 ? [] : [networkDiffers(request.name, differ)],
       request: null,
@@ -56,7 +56,7 @@ export function planNetworks(
 const subnetsOf = (body: Json): string[] =>
   listOf(at(body, 'IPAM', 'Config')).map((each) => textOf(at(each, 'Subnet')))
 
-/** Swarm takes a subnet that overlaps, and then gives the network no addresses: its tasks wait for ever. */
+/** Swarm accepts an overlapping subnet but never allocates addresses from it, so tasks wait forever. */
 function subnetFindings(
   { name, body }: StackRequests['networks'][number],
   live: readonly LiveNetwork[],
@@ -73,7 +73,7 @@ function subnetFindings(
     severity: 'error' as const,
     code: 'plan.subnet',
     message: `Network ${name} cannot have the subnet ${asked.join(', ')}: ${message}`,
-    hint: 'Choose a free subnet, or leave it out: Swarm then chooses one.',
+    hint: 'Choose a free subnet, or omit it to let Swarm choose.',
   }))
   const own = asked.flatMap((subnet) => nodesNetworkFault(subnet, nodes) ?? [])
   return [
@@ -83,7 +83,7 @@ function subnetFindings(
       severity: 'warning' as const,
       code: 'plan.subnet',
       message: `Network ${name}: ${message}`,
-      hint: 'Choose another subnet, or leave it out: Swarm then chooses one.',
+      hint: 'Choose another subnet, or omit it to let Swarm choose.',
     })),
   ]
 }
@@ -91,13 +91,13 @@ function subnetFindings(
 const networkDiffers = (name: string, differ: readonly string[]): PlanFinding => ({
   severity: 'warning',
   code: 'plan.networkDiffers',
-  message: `Network ${name} is there with another ${differ.join(', ')} than the file says. It stays as it is: Swarm cannot change a network.`,
-  hint: 'Remove the stack first, or give the network another name.',
+  message: `Network ${name} already exists with different settings (${differ.join(', ')}). Swarm cannot update a network, so it will not be changed.`,
+  hint: 'Remove the stack first, or rename the network.',
   item: name,
   place: null,
 })
 
-/** Of the body of POST /networks/create, as a stack file names them. */
+/** Converts the body of POST /networks/create to fields with their Compose names. */
 export function networkFields(body: Json): Array<readonly [string, string]> {
   const subnets = subnetsOf(body)
   return [
@@ -113,7 +113,7 @@ export function networkFields(body: Json): Array<readonly [string, string]> {
 
 function networkDifferences(body: Json, live: LiveNetwork): string[] {
   const subnets = subnetsOf(body)
-  // The engine adds options of its own, as the vxlan id.
+  // Ignore options that Docker adds, such as the VXLAN ID.
   const options = Object.entries(recordOf(body['Options'])).some(
     ([key, value]) => live.options[key] !== value,
   )
@@ -143,18 +143,18 @@ function nameTaken(
     return [
       {
         ...taken,
-        message: `There is a network ${name} already that is not of this stack.`,
-        hint: 'Give it another name, or mark it as external to use it.',
+        message: `A network named ${name} already exists outside this stack.`,
+        hint: 'Rename the network, or mark it as external to use the existing one.',
       },
     ]
   }
-  // Older engines are asked not to mind, and make the swarm's beside it.
+  // With CheckDuplicate off, older Docker versions create the swarm network alongside the local one.
   if (holders.length === 0 || body['CheckDuplicate'] === false) return []
   return [
     {
       ...taken,
-      message: `There is a network ${name} on ${manager} already that belongs to that one machine, as docker compose makes them.`,
-      hint: `Take that Compose project down there, remove the network (docker network rm ${name}), or give the stack or the network another name.`,
+      message: `A local network named ${name} already exists on ${manager}, possibly from Docker Compose.`,
+      hint: `Take down the Compose project on that node, remove the network (docker network rm ${name}), or rename the stack or the network.`,
     },
   ]
 }

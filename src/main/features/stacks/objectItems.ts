@@ -1,4 +1,4 @@
-// Secrets and configs of the plan: of one that is there only the labels can change.
+// Plans a stack's secrets and configs. Once they exist, only their labels can change.
 import type { NewObjectName, PlanFinding, PlanItem } from '../../../shared/model/stack.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { nextVersionName } from '../../../shared/swarm/objectVersion.ts'
@@ -19,13 +19,12 @@ export interface Planned<T> {
 
 const still = { restarts: false, tasks: 0 } as const
 
-/** What planning knows of secrets and configs besides what is sent. */
 export interface ObjectFacts {
-  /** Whether the data of a secret is there; on going back to a revision it is not. */
+  /** Whether a secret's value is available. It is not in a rollback. */
   readonly given: (name: string) => boolean
-  /** Whether a live secret, by its id, was deployed from here with this data; null where that is not known. */
+  /** Whether Swarmdeck deployed the secret with this data. Returns null if unknown. */
   readonly isSame: (id: string, data: string) => boolean | null
-  /** What the files call it. */
+  /** Returns the object's key in the Compose file. */
   readonly keyOf: (kind: WantedObject['kind'], name: string) => string
 }
 
@@ -54,7 +53,6 @@ export function planObjects(
   }
 }
 
-/** Secrets of which only the engine can say whether they changed. */
 function unknown(planned: readonly PlannedObject[]): PlanFinding[] {
   const names = planned.flatMap(({ isUnknown, item }) => (isUnknown ? [item.name] : []))
   if (names.length === 0) return []
@@ -63,8 +61,8 @@ function unknown(planned: readonly PlannedObject[]): PlanFinding[] {
     {
       severity: 'note',
       code: 'plan.secretUnread',
-      message: `Whether the ${whose} of ${listed(names)} changed is not known here: Swarm gives no secret back.`,
-      hint: `The engine compares ${which} on deploying, before any service changes, and refuses another one.`,
+      message: `Swarmdeck cannot tell whether the ${whose} of ${listed(names)} changed, because Swarm never reveals secrets.`,
+      hint: `Docker compares ${which} during the deploy, before any service is updated, and rejects a changed value.`,
       item: null,
       place: null,
     },
@@ -78,7 +76,7 @@ interface PlannedObject {
   readonly isUnknown?: boolean
 }
 
-/** What the engine refuses, mostly after networks and other secrets were made. Null where it takes it, or asks a driver for it. */
+/** Docker would reject an invalid size only partway through the deploy. Objects with a driver have no data. */
 function impossibleSize(kind: WantedObject['kind'], name: string, body: Json): PlanFinding | null {
   const bytes = Buffer.byteLength(textOf(body['Data']), 'base64')
   if (body['Driver'] !== undefined || (bytes > 0 && bytes <= mostBytes[kind])) return null
@@ -88,12 +86,9 @@ function impossibleSize(kind: WantedObject['kind'], name: string, body: Json): P
     code: 'plan.objectSize',
     message:
       bytes === 0
-        ? `The ${kind} ${name} is empty, and Swarm takes none that is.`
-        : `The ${kind} ${name} holds ${Math.ceil(bytes / 1024)} KiB, and Swarm takes less than ${most} KiB.`,
-    hint:
-      bytes === 0
-        ? 'Write into its file what it is to hold.'
-        : 'Put what is that large into the image or on a volume.',
+        ? `The ${kind} ${name} is empty, which Swarm does not allow.`
+        : `The ${kind} ${name} is ${Math.ceil(bytes / 1024)} KiB. It must be smaller than ${most} KiB.`,
+    hint: bytes === 0 ? 'Add content to its file.' : 'Put large files in the image or on a volume.',
     item: name,
     kind,
     place: null,
@@ -103,13 +98,12 @@ function impossibleSize(kind: WantedObject['kind'], name: string, body: Json): P
 const secretGone = (name: string): PlanFinding => ({
   severity: 'error',
   code: 'plan.secretGone',
-  message: `Secret ${name} is no longer there, and its value was not kept.`,
-  hint: 'Deploy from the files, with the secret’s file.',
+  message: `Secret ${name} no longer exists, and Swarmdeck does not store its value.`,
+  hint: 'Add the secret’s file to the stack’s files and deploy again.',
   item: name,
   place: null,
 })
 
-/** @param obstacle why it cannot be made */
 function created(
   kind: WantedObject['kind'],
   name: string,
@@ -134,9 +128,8 @@ function created(
 }
 
 /**
- * @param hasData whether its content is there to be sent
- * @param isSame of a secret, whether its content is still the live one; null where that is not known
- * @param size what is wrong with the size of its content; an empty secret leaves the live value as it is
+ * @param isSame whether a secret's content matches the live value, or null if unknown
+ * @param sizeProblem ignored for an empty secret, which keeps its live value
  */
 function kept(
   object: Omit<WantedObject, 'verb'> & { readonly live: LiveObject; readonly newName: NewObjectName },
@@ -153,15 +146,15 @@ function kept(
   const isOther = change.data === true || isSame === false || (isChecked && size !== null)
   const note = isOther
     ? size === null
-      ? 'Its content changed, which needs a new name'
-      : 'Swarm takes no content of that size'
+      ? 'Its content changed, so it needs a new name'
+      : 'Swarm does not allow content of this size'
     : changes
       ? 'Only its labels change'
       : !isChecked
         ? ''
         : isSame === null
-          ? 'Its value cannot be read back; the engine compares it'
-          : 'Its value is the one that was deployed from here'
+          ? 'Its value cannot be read; Docker will compare it'
+          : 'Its value matches the last deploy'
   const item: PlanItem = {
     kind,
     name,
@@ -174,7 +167,7 @@ function kept(
   }
   return {
     item,
-    // Another name would not help against its size.
+    // A new name would not fix an invalid size.
     findings: isOther ? [size ?? dataChanged(name, newName)] : [],
     wanted: { ...object, verb },
     isUnknown: isChecked && isSame === null && !isOther,
@@ -186,9 +179,9 @@ const dataChanged = (name: string, newName: NewObjectName): PlanFinding => ({
   code: 'plan.dataChanged',
   message:
     newName.kind === 'config'
-      ? `The content of config ${name} is another than the live one, and Swarm cannot change it.`
-      : `The value of secret ${name} is another than the one it was deployed with, and Swarm cannot change it.`,
-  hint: `With a new name in the file (name: ${newName.name}) it is made anew and the services move to it; the old one stays.`,
+      ? `The content of config ${name} differs from the deployed content, and Swarm cannot change it.`
+      : `The value of secret ${name} differs from the deployed value, and Swarm cannot change it.`,
+  hint: `Give it a new name in the file (name: ${newName.name}). The deploy then creates it and switches the services over. The old one is kept.`,
   item: name,
   kind: newName.kind,
   place: null,

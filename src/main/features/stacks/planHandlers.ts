@@ -1,4 +1,4 @@
-// Plans of stacks, and what was deployed before.
+// Handlers for stack plans and revision history.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
@@ -106,7 +106,7 @@ export function stackPlanHandlers({ clusters, logins, stacks, branches, shelf }:
       const engine = await clusters.engine(connectionId, signal)
       const live = await readLiveStack(engine, { stack }, signal)
       const both = writtenAlike(live, stackRequests(file, stack, engine.apiVersion))
-      // What the page has typed it may see; what only main knows stays here.
+      // The renderer may see values that it sent. All other secret values stay in the main process.
       const typed = new Set(Object.values(source.env))
       const values = secretValues([whole]).filter((value) => !typed.has(value))
       return { live: textWithout(values, both.live), files: textWithout(values, both.files) }
@@ -120,7 +120,7 @@ export function stackPlanHandlers({ clusters, logins, stacks, branches, shelf }:
     },
     newTemplate: async ({ connectionId, stack }, { signal }) => {
       const made = (await lastDeployed(connectionId, stack, signal))?.template
-      // It may have gone with its catalogue.
+      // The template's catalog may have been removed.
       const template = made === undefined ? null : await shelf.find(made).catch(() => null)
       if (made === undefined || template === null || !isNewer(template, made)) return null
       return { name: template.entry.name, from: made.version, to: template.entry.version }

@@ -1,4 +1,4 @@
-// A stack from Git: what was changed of its files here holds for the next commits, also a config's new name.
+// Edits made in Swarmdeck to a Git stack's files carry over to later commits.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -25,7 +25,7 @@ const folder = (): string => {
 const file = (image: string, page: string): string =>
   `services:\n  web:\n    image: ${image}\n    configs: [page]\n\n\nconfigs:\n  page:\n${page}    file: ./page.txt\n`
 
-it('a config keeps the name that it was given here, until it holds something else', async () => {
+it('a renamed config keeps its name until its content changes', async () => {
   const repository = folder()
   const commit = (files: Readonly<Record<string, string>>): string => {
     for (const [path, text] of Object.entries(files)) writeFileSync(join(repository, path), text)

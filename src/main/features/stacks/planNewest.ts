@@ -1,4 +1,4 @@
-// The newest commit of the repository that a stack was deployed from: its files and their plan.
+// Reads and plans the newest commit of the repository that a stack was deployed from.
 import { AppError } from '../../../shared/errors.ts'
 import { withNewName } from '../../../shared/compose/newNameInFile.ts'
 import {
@@ -16,7 +16,7 @@ import type { HeldPlan } from './heldPlans.ts'
 import { planSource, type PlanAsk, type PlanSurroundings } from './planSource.ts'
 import type { KeptRevision } from './revisionTable.ts'
 
-/** A stack that somebody removed is not brought back by a commit. */
+/** Used to keep a new commit from recreating a removed stack. */
 export const isRunning = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
   [...services.values()].some((service) => service.stack === stack)
 
@@ -24,7 +24,7 @@ export interface FromGit extends KeptRevision {
   readonly git: GitOrigin
 }
 
-/** Errors: `stack.revisionNotFound` where its files came from no repository. */
+/** Errors: `stack.revisionNotFound` if the last deploy did not come from a repository. */
 export function fromGit(history: readonly KeptRevision[], stack: string): FromGit {
   const [newest] = history
   const git = newest?.document.source.git
@@ -71,7 +71,6 @@ export async function readNewestFiles(
   return newestFiles(before, location, deps, signal)
 }
 
-/** The same, with a new name for each secret or config whose content has changed, because Docker cannot update them. */
 export async function newestSource(
   around: PlanSurroundings,
   request: NewestRequest,
@@ -83,7 +82,7 @@ export async function newestSource(
   return withFreeNames(around, request, source, signal)
 }
 
-/** Secrets and configs that hold something else than live get a new name. */
+/** Renames secrets and configs whose content has changed, because Docker cannot update them. */
 export async function withFreeNames(
   around: PlanSurroundings,
   { connectionId, stack }: NewestRequest,
@@ -99,13 +98,13 @@ export async function withFreeNames(
     const names = plan.findings.flatMap(({ newName }) => newName ?? [])
     return names.reduce((files, name) => withNewName(files, name) ?? files, source)
   } catch (error) {
-    // Whoever plans them is told what is wrong with them.
+    // The real plan reports these errors later.
     if (error instanceof AppError && error.code === 'compose.invalid') return source
     throw error
   }
 }
 
-/** Services that the last deploy had and the newest files do not are removed by it; those that others put there stay. */
+/** Prunes only if the new files drop a service of the last deploy, not just because others added services. */
 export async function planNewest(
   around: PlanSurroundings,
   request: Pick<PlanAsk, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,

@@ -1,4 +1,4 @@
-// Plans what an earlier revision deployed against what is live: the same whole plan that files have.
+// Plans a rollback to an earlier revision, with the same checks as any other deploy.
 import { AppError } from '../../../shared/errors.ts'
 import type { StackPlan, StackSource } from '../../../shared/model/stack.ts'
 import { withEarlierVariables } from './earlierVariables.ts'
@@ -10,11 +10,11 @@ import type { StackTools } from './stackTools.ts'
 export interface RevisionWish {
   readonly connectionId: string
   readonly stack: string
-  /** By its id. */
+  /** The revision's ID. */
   readonly revision: string
-  /** Where left out, what later revisions added goes, unless others have put services into the stack as well. */
+  /** By default, removes services that later revisions added, unless that would remove other services too. */
   readonly prune?: boolean | undefined
-  /** As that deploy did where left out. */
+  /** Defaults to the setting of that revision's deploy. */
   readonly resolveImage?: StackPlan['resolveImage'] | undefined
 }
 
@@ -29,7 +29,7 @@ export function keptRevision(
   throw new AppError('stack.revisionNotFound', `This revision of ${stack} is no longer available.`)
 }
 
-/** Its files with the variables that were given then, null where those are no longer known. Secrets are named, not there. */
+/** Returns the files and variables, or null if the variables are lost. Secret files are listed but not included. */
 export function sourceThen(
   { document, revision }: KeptRevision,
   { variables }: Pick<StackTools, 'variables'>,
@@ -39,8 +39,8 @@ export function sourceThen(
 }
 
 /**
- * Secrets whose values were not kept stay as they are live.
- * Errors: `stack.revisionNotFound`, those of planning.
+ * Secrets keep their live values, because revisions do not store them.
+ * Errors: `stack.revisionNotFound`, or any planning error.
  */
 export async function planRevision(
   around: PlanSurroundings,
@@ -70,12 +70,12 @@ export async function planRevision(
   const held = await planned(prune ?? true)
   const added = addedSince(kept, around.stacks.revisions.list(around.state.info?.swarmId ?? '', stack))
   if (prune !== undefined || held.removed.every(({ name }) => added.has(name))) return { kept, held }
-  // Something would go that was there then, or that others put here: that is for the user to choose.
+  // Pruning would remove a service that no later revision added, so leave that choice to the user.
   around.stacks.plans.drop(held.plan.id)
   return { kept, held: await planned(false) }
 }
 
-/** Names of the services that later revisions brought. What stood beside the files of this one already is none of them. */
+/** Excludes services that already existed when this revision was deployed, even if its files omitted them. */
 function addedSince({ document, revision }: KeptRevision, history: readonly KeptRevision[]): Set<string> {
   const stood = new Set([
     ...Object.keys(document.digests),

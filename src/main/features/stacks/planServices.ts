@@ -1,4 +1,4 @@
-// The services of a plan: what the file wants of each as it will be sent, against what is live.
+// Plans a stack's services by comparing each desired spec with the live one.
 import type { PlanItem, StackPlan } from '../../../shared/model/stack.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
 import { withObjectIds } from '../../core/compose/convert/fileObjects.ts'
@@ -23,7 +23,7 @@ import { type LiveService, networkNames, type LiveSwarm } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 import { sentAgain } from './sentAgain.ts'
 
-/** @param hasLogin whether a service, by its id, was last sent from here with this login; null where that is not known */
+/** @param hasLogin whether Swarmdeck last deployed the service with these credentials, or null if unknown */
 export function planServices(
   requests: StackRequests,
   live: LiveSwarm,
@@ -47,7 +47,7 @@ export function planServices(
     const there = live.services.find((each) => each.name === name) ?? null
     const image = imageOf(asked)
     const resolveImage = resolves(name)
-    // Another service may have had the same image looked up.
+    // Ignore a lookup of the same image that was made for another service.
     const found = looksUpImage(engineForm(there), asked, resolveImage) ? (lookedUp.get(image) ?? null) : null
     const { body: spec } = serviceRequest(engineForm(there), asked, resolveImage, found)
     const scene = { networks: networkNames(live.networks), tasks, nodes: nodesFor(name, spec, nodes).length }
@@ -62,7 +62,7 @@ export function planServices(
       live: there,
       changes,
       image,
-      // By the image that is sent: where it is not looked up, that may be the live one, which somebody changed by hand.
+      // Use the image in the final spec. Without a lookup, it may be a live image that someone changed manually.
       keepsLogin: keepsLogin(there, imageOf(spec), found),
       ...(found?.failure !== undefined && { lookupError: found.failure.reason }),
     }
@@ -94,7 +94,6 @@ export function specChanges(wanted: readonly WantedService[], items: readonly Pl
   )
 }
 
-/** As the engine gives it. */
 export const engineForm = (live: LiveService | null | undefined) =>
   live === null || live === undefined
     ? null
@@ -113,17 +112,15 @@ export function goneItem({ id, name }: LiveService, prune: boolean, state: Clust
     tasks: prune ? tasks : 0,
     fields: [],
     fieldCount: 0,
-    note: prune ? 'The file no longer names it' : 'Not in the file; it stays',
+    note: prune ? 'No longer in the file' : 'Not in the file; will not be removed',
   }
 }
 
-// One service of the plan: what becomes of it, field by field, and whether its tasks restart.
-
 export interface PlanScene {
   readonly networks: NetworkNames
-  /** How many of a service's tasks run or are about to, by its id. */
+  /** The number of running, starting or pending tasks, by service ID. */
   readonly tasks: ReadonlyMap<string, number>
-  /** How many nodes could take a task of a service that runs one on each. */
+  /** The number of eligible nodes, which is the task count of a global service. */
   readonly nodes: number
 }
 
@@ -134,9 +131,10 @@ export interface PlannedService {
 }
 
 /**
- * @param wanted as it will be sent @param deployed of the last deploy from here
- * @param renewsLogin whether it is sent for its registry login, even where nothing else differs
- * @param resends whether an unchanged service is sent if that has an effect; see `sentAgain`
+ * Lists the changed fields of a service, and works out whether its tasks restart.
+ * @param deployed the field digests of the last deploy
+ * @param renewsLogin update the service for its registry credentials, even if nothing else changed
+ * @param resends send an unchanged service if that has an effect; see `getRedeployEffect`
  */
 export function serviceItem(
   name: string,
@@ -199,8 +197,8 @@ export function serviceItem(
   }
 }
 
-/** What swarmkit makes of it: a task that has its image is not replaced for another login. */
-const loginNote = 'Only its registry login is renewed, no task restarts'
+/** SwarmKit does not replace a task that has pulled its image when only the credentials change. */
+const loginNote = 'Updates only its registry credentials; no tasks restart'
 
 function tasksOf(spec: Json, { nodes }: PlanScene): number {
   const mode = recordOf(spec['Mode'])
@@ -210,7 +208,7 @@ function tasksOf(spec: Json, { nodes }: PlanScene): number {
 }
 
 function restartNote(after: Json, count: number): string {
-  if (count === 0) return 'No task runs'
+  if (count === 0) return 'No tasks will run'
   const policy = after['UpdateConfig']
   const parallelism = policy === undefined ? 1 : numberOf(at(policy, 'Parallelism'))
   const delay = numberOf(at(policy, 'Delay'))
@@ -230,8 +228,8 @@ function inPlaceNote(before: Json, after: Json, count: number, running: number):
     stable(at(before, 'TaskTemplate', 'Placement') ?? null) !==
     stable(at(after, 'TaskTemplate', 'Placement') ?? null)
   if (count > running)
-    return `${count - running} more ${count - running === 1 ? 'task starts' : 'tasks start'}, the others stay`
+    return `${count - running} more ${count - running === 1 ? 'task starts' : 'tasks start'}; the others keep running`
   if (count < running)
-    return `${running - count} ${running - count === 1 ? 'task stops' : 'tasks stop'}, the others stay`
-  return moved ? 'Only tasks on nodes that no longer fit move' : 'Changes in place, no task restarts'
+    return `${running - count} ${running - count === 1 ? 'task stops' : 'tasks stop'}; the others keep running`
+  return moved ? 'Tasks move only if their node no longer matches' : 'Updated in place; no tasks restart'
 }

@@ -1,4 +1,4 @@
-// From files to a held plan: loads them, asks the engine, compares, and keeps the plan for deploying.
+// Loads a stack's files, creates a plan, and holds the plan until it is deployed.
 import { AppError } from '../../../shared/errors.ts'
 import type {
   ComposeProblem,
@@ -27,11 +27,11 @@ export interface PlanAsk {
   readonly connectionId: string
   readonly stack: string
   readonly source: StackSource
-  /** What the files were to be filled in with, and cannot be any more. */
+  /** Inherited variables whose values are no longer available. */
   readonly lost?: LostVariables | null
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
-  /** Whose files they are: that they are older ones is what is wanted, and its images run again. */
+  /** Set for a rollback. Pins that revision's images and suppresses the warning about outdated files. */
   readonly goesBackTo?: KeptRevision
   /** A rule deploys the plan, so services that do not differ are not sent. */
   readonly isUnattended?: boolean
@@ -39,13 +39,13 @@ export interface PlanAsk {
 
 export interface PlanSurroundings {
   readonly engine: Engine
-  /** Synced. */
+  /** Must already be synced with the cluster. */
   readonly state: ClusterState
   readonly logins: RegistryLogins
   readonly stacks: StackTools
 }
 
-/** Errors: `compose.invalid`, with `details.problems` where the files are wrong; those of the engine. */
+/** Errors: `compose.invalid` with `details.problems`, or any Docker error. */
 export async function planSource(
   { engine, state, logins, stacks }: PlanSurroundings,
   ask: PlanAsk,
@@ -56,7 +56,7 @@ export async function planSource(
   if (ask.lost) refuseLost(ask.lost, asked, check)
   const errors = problems.filter(({ severity }) => severity === 'error')
   if (file === null || errors.length > 0) throw invalidFiles(problems, ask.stack)
-  // What the plan holds of the files is what will be written down; what secrets read is in the requests alone.
+  // The plan holds the files in their stored form. Secret values exist only in its requests.
   const source = storedSource(ask.source, file)
   const goneSecrets = new Set(
     Object.entries(file.secrets).flatMap(([key, secret]) =>
@@ -96,7 +96,7 @@ export async function planSource(
     if (place !== null || item === null) return place
     return kind === 'service' ? (services.get(item) ?? null) : declaredPlace(file, source, ask.stack, finding)
   }
-  // What is live was filled in from the variables of an earlier deploy.
+  // Live specs contain variable values from earlier deploys, which must be masked too.
   const before = history.map(({ revision, document }) => ({
     ...document.source,
     env: { ...stacks.variables.kept(revision.id, document.variables) },
@@ -124,7 +124,7 @@ function findUnsetVariables(problems: readonly ComposeProblem[], { variables }: 
     .map(({ name }) => name)
 }
 
-/** `compose.invalid` with the first error and, in `details.problems`, all. */
+/** The message shows the first error. `details.problems` lists all problems. */
 export function invalidFiles(problems: readonly ComposeProblem[], stack: string): AppError {
   const errors = problems.filter(({ severity }) => severity === 'error')
   const [first] = errors
@@ -137,7 +137,7 @@ export function invalidFiles(problems: readonly ComposeProblem[], stack: string)
   )
 }
 
-/** What the engine will refuse is known before half of the stack is made. */
+/** Anything that Docker would reject blocks the plan, so that a deploy does not fail halfway. */
 const asFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding => ({
   severity: code === 'compose.engineRefuses' ? 'error' : 'warning',
   code,
@@ -147,7 +147,7 @@ const asFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding 
   place,
 })
 
-/** The files are those of a revision that newer ones have replaced. */
+/** Warns if the files match a superseded revision. */
 function olderFile(source: StackSource, history: readonly KeptRevision[]): PlanFinding[] {
   const [newest, ...older] = history
   const key = (of: StackSource): string =>
@@ -163,8 +163,8 @@ function olderFile(source: StackSource, history: readonly KeptRevision[]): PlanF
     {
       severity: 'warning',
       code: 'plan.olderFile',
-      message: `These files are those of revision ${same.revision.number}; revision ${newest.revision.number} was deployed after it.`,
-      hint: 'Deploy them only if going back is what you want.',
+      message: `These files match revision ${same.revision.number}, but revision ${newest.revision.number} has been deployed since.`,
+      hint: 'Deploy them only if you want to roll back.',
       item: null,
       place: null,
     },

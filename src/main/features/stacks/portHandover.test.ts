@@ -1,4 +1,3 @@
-// In which order services are sent whose published ports change hands.
 import { expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { WantedService } from './heldPlans.ts'
@@ -20,13 +19,13 @@ const service = (name: string, port: number, before: number | null): WantedServi
 const ordered = (services: readonly WantedService[]): string[][] =>
   inPortOrder(services).map((group) => group.map(({ name }) => name))
 
-it('whoever gives up a port goes before whoever takes it, over any number of hands', () => {
+it('updates each port’s current owner first, along a chain', () => {
   const chain = [service('new', 80, null), service('a', 81, 80), service('b', 82, 81), service('c', 90, 90)]
   expect(ordered(chain)).toEqual([['b', 'c'], ['a'], ['new']])
   expect(findPortCircles(chain)).toEqual([])
 })
 
-it('ports that are exchanged are named before anything is sent, without those who only wait for them', () => {
+it('reports a port swap, and names only the services in the cycle', () => {
   const circle = [service('a', 81, 80), service('b', 80, 81), service('c', 90, null)]
   const [found] = findPortCircles(circle)
   expect(found).toMatchObject({ severity: 'error', code: 'plan.portTaken', item: 'a' })

@@ -1,5 +1,5 @@
-// A published port that goes from one service of a stack to another. swarmkit gives a port to nobody while another service
-// has it, so whoever gives one up is sent before whoever takes it.
+// Moves a published port between services of a stack. SwarmKit rejects a port that another service has, so the
+// current owner must be updated first.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { engineWords } from '../../core/docker/engineRequest.ts'
 import { listed } from '../../core/actions/consequence.ts'
@@ -9,7 +9,7 @@ import { retry } from '../../core/jobs/waitUntil.ts'
 
 type Sent = Pick<WantedService, 'name' | 'spec' | 'live'>
 
-/** By the name of a service: those whose ports it takes over. */
+/** Maps each service to the services whose ports it takes over. */
 export function portGivers(services: readonly Sent[]): ReadonlyMap<string, ReadonlySet<string>> {
   const held = services.flatMap(({ name, live }) => (live === null ? [] : publishedPorts(name, live.spec)))
   return new Map(
@@ -21,14 +21,14 @@ export function portGivers(services: readonly Sent[]): ReadonlyMap<string, Reado
   )
 }
 
-/** Groups to send one after the other: nobody comes before those whose ports it takes. */
+/** Returns batches to send in order, so that each port is released before it is claimed. */
 export function inPortOrder<T extends Sent>(services: readonly T[]): T[][] {
   const givers = portGivers(services)
   const groups: T[][] = []
   let left = [...services]
   while (left.length > 0) {
     const free = left.filter((each) => !left.some(({ name }) => givers.get(each.name)?.has(name) === true))
-    // In a circle no order helps; the plan has said so.
+    // No order can resolve a cycle. The plan has already reported it.
     const group = free.length === 0 ? left : free
     groups.push(group)
     left = left.filter((each) => !group.includes(each))
@@ -36,7 +36,7 @@ export function inPortOrder<T extends Sent>(services: readonly T[]): T[][] {
   return groups
 }
 
-/** Services that wait for each other’s ports: the engine refuses them in any order. */
+/** Finds services that need each other's ports, which Docker rejects in any order. */
 export function findPortCircles(services: readonly Sent[]): PlanFinding[] {
   const givers = portGivers(services)
   const circle = services.map(({ name }) => name).filter((name) => waitsFor(name, givers).has(name))
@@ -46,27 +46,27 @@ export function findPortCircles(services: readonly Sent[]): PlanFinding[] {
     {
       severity: 'error',
       code: 'plan.portTaken',
-      message: `${listed(circle)} exchange published ports, and Swarm gives none to a service while another one has it.`,
-      hint: `Deploy once without the ports of ${first}, then as it is now.`,
+      message: `${listed(circle)} exchange published ports, but Swarm cannot assign a port that another service still uses.`,
+      hint: `Deploy once without the ports of ${first}, then add them back and deploy again.`,
       item: first,
       place: null,
     },
   ]
 }
 
-/** All that must come before it, over any number of others. */
+/** Returns every service that must be updated first, directly or indirectly. */
 function waitsFor(name: string, givers: ReadonlyMap<string, ReadonlySet<string>>): ReadonlySet<string> {
   const found = new Set(givers.get(name))
-  // A set that grows while it is gone through goes on with what was added.
+  // Iterating a Set also visits the items that are added during the loop.
   for (const each of found) for (const before of givers.get(each) ?? []) found.add(before)
   return found
 }
 
-/** The engine takes a port from a service some moments after it accepted that; milliseconds. */
+/** Docker releases a port a moment after it accepts the update. */
 const handoverMs = 15_000
 const everyMs = 250
 
-/** Sends again while one of `givers` still has the port that is asked for. */
+/** Retries while one of `owners` still has the requested port. */
 export async function onceFree<T>(
   givers: ReadonlySet<string> | undefined,
   send: () => Promise<T>,

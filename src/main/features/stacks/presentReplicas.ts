@@ -1,4 +1,4 @@
-// Services whose replicas a rule keeps within their load: a deploy leaves as many as run now, whatever the file says. Pure.
+// A deploy keeps the current replica count of an autoscaled service, regardless of the file.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { at, recordOf } from '../../../shared/util/json.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
@@ -31,8 +31,8 @@ export function withPresentReplicas(
       findings.push({
         severity: 'note',
         code: 'plan.scaledByLoad',
-        message: `${service.name} keeps its ${now} replicas: a rule scales it by load.`,
-        hint: `The file asks for ${asked}. Switch the rule off in Automation to deploy that.`,
+        message: `${service.name} keeps its ${now} replicas because an autoscaling rule manages it.`,
+        hint: `The file specifies ${asked}. To apply that, disable the rule in Automation.`,
         item: service.name,
         place: null,
       })

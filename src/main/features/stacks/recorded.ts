@@ -1,4 +1,4 @@
-// Writes a deploy down as a revision and settles it when the deploy has ended, whatever its end.
+// Records a deploy as a revision, and saves its outcome when it finishes.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { OperationState } from '../../../shared/model/operation.ts'
 import { lastReadFromGit, type StackRevision, type StackSource } from '../../../shared/model/stack.ts'
@@ -16,12 +16,12 @@ import { standingDeploys } from './standingDeploys.ts'
 import type { StackActionTools } from './tools.ts'
 
 export interface Recorded {
-  /** Back to the revision before, or away with what was not there before. */
+  /** Rolls back to the previous revision, or removes the stack if it is new. */
   readonly undo: Action | null
   readonly settle: (sightings: AsyncIterable<StepSighting>) => AsyncIterable<StepSighting>
-  /** To be told of each secret and config that the engine took, with its id: later plans know then whether a secret changed. */
+  /** Call for each secret or config that Docker accepts, so that later plans can detect a changed secret. */
   readonly onObject: (object: WantedObject, id: string) => void
-  /** To be told of the registry login that a service, by its id, has by now; empty where it has none, or not the one sent. */
+  /** Call with a service's new registry credentials, or with '' if it has none or was rolled back. */
   readonly onLogin: (id: string, login: string) => void
 }
 
@@ -47,7 +47,7 @@ export async function recorded(
     updated: count('update', 'replace'),
     removed: count('remove'),
   }
-  // What is not sent this time keeps its mark, which would go with the oldest revisions.
+  // Carry existing fingerprints forward, or they would be lost when old revisions are pruned.
   const isLive = new Set([...live.services, ...live.secrets].map(({ id }) => id))
   const marks = Object.fromEntries(
     Object.entries(marksOf(history, stacks.marks)).filter(([id]) => isLive.has(id)),
@@ -60,7 +60,7 @@ export async function recorded(
     marks[id] = markOf(login)
   }
   const keepMarks = (revisionId: string) => (): Promise<void> => stacks.marks.keep(revisionId, marks)
-  // The same files again, with nothing to do, are no other revision.
+  // Redeploying the same files without changes does not create a revision.
   const changes = document.created + document.updated + document.removed > 0
   const newest = history[0]
   if (
@@ -70,7 +70,7 @@ export async function recorded(
     newest.revision.outcome === 'converged' &&
     isSameSource(history, document.source)
   ) {
-    // They were lost, and given again.
+    // The variables were lost, and the user has entered them again.
     if (stacks.variables.kept(newest.revision.id, newest.document.variables) === null)
       await stacks.variables.keep(newest.revision.id, source.env)
     const keep = keepMarks(newest.revision.id)
@@ -118,7 +118,7 @@ function isSameSource(history: readonly KeptRevision[], source: StackSource): bo
   )
 }
 
-/** With the variables that were given beside its files; those of revisions that make room for it are forgotten. */
+/** Also stores the revision's variables, and deletes the variables of pruned revisions. */
 export async function addRevision(
   { revisions, variables }: Pick<StackTools, 'revisions' | 'variables'>,
   swarmId: string,
@@ -142,12 +142,12 @@ async function* settling(
       write(outcome, detail)
       await keepMarks()
     } catch {
-      // The program ends: the next one finds it running and writes it down as detached.
+      // Swarmdeck is shutting down. After a restart, the revision is reported as detached.
     }
   }
   try {
     for await (const sighting of sightings) {
-      // Before the operation is seen to have ended, so that whoever waits for that finds the revision settled.
+      // Save before yielding, so that anyone waiting for the operation sees the revision's final outcome.
       if (sighting.state !== 'running') await settle(outcomeOf(sighting.state), sighting.detail)
       yield sighting
     }

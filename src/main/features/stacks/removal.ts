@@ -1,10 +1,10 @@
-// What goes when a stack is removed, and what else is in the way of it.
+// Finds the objects to remove with a stack, and which of them other services still use.
 import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from './liveStack.ts'
 import { at, listOf, textOf } from '../../../shared/util/json.ts'
 
 export interface HeldBack {
   readonly id: string
-  /** As in `secret shop_key`; a volume has its name for an id. */
+  /** For example, `secret shop_key`. A volume's `id` is its name. */
   readonly what: string
   /** Names of the services that use it. */
   readonly users: readonly string[]
@@ -15,11 +15,11 @@ export interface StackRemoval {
   readonly secrets: readonly LiveObject[]
   readonly configs: readonly LiveObject[]
   readonly networks: readonly LiveNetwork[]
-  /** What should go but stays, since services of others use it. */
+  /** These cannot be removed, because services outside the stack use them. */
   readonly heldBack: readonly HeldBack[]
 }
 
-/** All that carries the stack's label. @param chosen names of the volumes that are to go too */
+/** Selects every object with the stack's label. @param chosen names of the volumes to remove as well */
 export function stackRemoval(live: LiveSwarm, stack: string, chosen: readonly string[]): StackRemoval {
   const own = <T extends { readonly stack: string | null }>(all: readonly T[]): T[] =>
     all.filter((each) => each.stack === stack)

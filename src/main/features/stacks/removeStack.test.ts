@@ -1,4 +1,4 @@
-// Removing a stack of which others use a part: all else goes, and what stays is named before and after.
+// Removing a stack whose objects are partly used by other services.
 import { afterEach, expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
@@ -24,7 +24,7 @@ const listedAs = (name: string, more = {}) => ({
   Spec: { Name: `shop_${name}`, Labels: own, ...more },
 })
 
-/** A swarm with the stack `shop`, and beside it `users`, which use its secret `key` and its network `front`. */
+/** @param users services outside the stack `shop` that use its secret `key` and its network `front` */
 async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs = ['motd']) {
   const uses = {
     Networks: [{ Target: 'id-front' }],
@@ -42,7 +42,7 @@ async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs
   }
   let hasRemoved = false
   stand = await fakeEngine(({ method, path, query }) => {
-    // Networks are asked for by their ids once they were removed.
+    // After removing networks, the step polls for them by ID.
     if (method === 'GET' && query.has('filters') && hasRemoved) return { body: [] }
     if (method === 'GET') return { body: there[path] ?? [] }
     if (users.length > 0 && /id-(?:key|front)$/.test(path)) {
@@ -68,7 +68,7 @@ async function remove({ engine }: FakeEngine) {
     }),
   })
   const { follow } = await removeStack(engine, action, tools, signal)
-  if (follow.kind !== 'steps') throw new Error('not in steps')
+  if (follow.kind !== 'steps') throw new Error('expected a multi-step operation')
   const seen: StepSighting[] = []
   let error: unknown = null
   try {
@@ -80,28 +80,28 @@ async function remove({ engine }: FakeEngine) {
   return { error, last: seen.at(-1) }
 }
 
-it('goes on past what others use, and ends with what stays and who uses it', async () => {
+it('skips objects in use, and reports them with their users', async () => {
   const engine = await swarm(['mail_web', 'cron'])
   const { error, last } = await remove(engine)
   expect(error).toMatchObject({ code: 'engine.conflict' })
   expect(String(error)).toContain(
-    'Others still use a part of this stack. Removed: 1 service, 1 secret, 1 config, network shop_back and volume shop_data on n1; ' +
+    'Part of this stack is still in use. Removed: 1 service, 1 secret, 1 config, network shop_back and volume shop_data on n1; ' +
       'the rest is still there. In use: secret shop_key, which mail_web and cron use; network shop_front, which mail_web and cron use.',
   )
   expect(last?.steps.map((step) => [step.title, step.state])).toEqual([
     ['Remove 1 service', 'done'],
     ['Remove 2 secrets', 'failed'],
     ['Remove 1 config', 'done'],
-    ['Wait until its tasks are gone', 'done'],
+    ['Wait for tasks to stop', 'done'],
     ['Remove 2 networks', 'failed'],
     ['Remove volume shop_data on n1', 'done'],
   ])
 })
 
-it('is done once nobody uses anything of it', async () => {
+it('succeeds if nothing is in use', async () => {
   const { error, last } = await remove(await swarm([]))
   expect(error).toBeNull()
-  expect(last).toMatchObject({ state: 'converged', detail: 'shop is removed' })
+  expect(last).toMatchObject({ state: 'converged', detail: 'shop was removed' })
 })
 
 const preview = async ({ engine }: FakeEngine, { volumes } = action) => {
@@ -109,14 +109,14 @@ const preview = async ({ engine }: FakeEngine, { volumes } = action) => {
   return { note: told.note, texts: told.consequences.map(({ text }) => text) }
 }
 
-it('says beforehand what stays, and counts it among nothing that goes', async () => {
+it('previews objects in use, and does not count them as removed', async () => {
   const { texts } = await preview(await swarm(['mail_web']))
   expect(texts).toEqual(
     expect.arrayContaining([
       '1 secret, 1 config and 1 network of the stack are removed too.',
       'The value of 1 secret is lost.',
-      'Secret shop_key stays: mail_web uses it.',
-      'Network shop_front stays: mail_web uses it.',
+      'Secret shop_key is kept because mail_web uses it.',
+      'Network shop_front is kept because mail_web uses it.',
     ]),
   )
 })
@@ -126,28 +126,28 @@ it('uses the singular if only one network is removed with the services', async (
   expect(texts).toContain('1 network of the stack is removed too.')
 })
 
-it('names who else mounts a volume that was chosen, and counts it among nothing that goes', async () => {
+it('previews other users of a selected volume, and does not count it as removed', async () => {
   const volumes = [...action.volumes, { node: 'n1', name: 'media' }]
   const { texts } = await preview(await swarm(['mail_web']), { ...action, volumes })
-  expect(texts).toContain('Volume media stays: mail_web uses it.')
-  expect(texts).toContain('1 volume is removed with the data.')
+  expect(texts).toContain('Volume media is kept because mail_web uses it.')
+  expect(texts).toContain('1 volume is removed, including all data.')
 })
 
-it('says that the volumes stay that were not chosen, without a count that only their nodes know', async () => {
+it('says that unselected volumes are kept, without counting them', async () => {
   const engine = await swarm([])
   const none = await preview(engine, { ...action, volumes: [] })
-  expect(none.texts).toContain('Volumes stay on the nodes, with the data.')
+  expect(none.texts).toContain('Volumes and their data stay on the nodes.')
   const { texts } = await preview(engine)
-  expect(texts).toContain('1 volume is removed with the data.')
-  expect(texts).toContain('All other volumes stay on the nodes, with the data.')
+  expect(texts).toContain('1 volume is removed, including all data.')
+  expect(texts).toContain('All other volumes and their data stay on the nodes.')
 })
 
-it('promises the way back only where no secret is lost', async () => {
+it('offers a rollback only if no secret is lost', async () => {
   const lost = await preview(await swarm([]))
   expect(lost.texts).toContain('The values of 2 secrets are lost.')
-  expect(lost.note).toContain('edit its files and add those of the secrets')
+  expect(lost.note).toContain('add the secret files')
   await stand?.close()
   const kept = await preview(await swarm([], []))
   expect(kept.texts.join()).not.toContain('lost')
-  expect(kept.note).toContain('going back to one deploys it again')
+  expect(kept.note).toContain('redeploy the stack by rolling back')
 })

@@ -1,5 +1,5 @@
-// Removes a stack: services, what they used, networks once the tasks are gone, then the volumes that were chosen. What others
-// use stays, and is named at the end.
+// Removes a stack: services, then secrets and configs, networks once the tasks have stopped, and finally the
+// selected volumes. Objects that are still in use are skipped and reported at the end.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -13,7 +13,7 @@ import { takeSteps, type Step } from '../../core/actions/steps.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>
 
-/** What carries the stack's label now. Errors: `engine.notFound` where nothing does. */
+/** Errors: `engine.notFound` if no object has the stack's label. */
 export async function readRemoval(
   engine: Engine,
   { stack, volumes }: RemoveStackAction,
@@ -28,7 +28,7 @@ export async function readRemoval(
   return removal
 }
 
-/** Errors: `engine.notFound`; at the end `engine.conflict` where others use a part of it, which stays. */
+/** Errors: `engine.notFound`. The operation fails with `engine.conflict` if an object is still in use. */
 export async function removeStack(
   engine: Engine,
   action: RemoveStackAction,
@@ -54,7 +54,7 @@ export async function removeStack(
     ...(volumes.length === 0 ? [] : [removingVolumes(volumes, tools, gone)]),
   ]
   const closing = {
-    done: () => `${stack} is removed`,
+    done: () => `${stack} was removed`,
     standing: () =>
       [
         gone.said.length === 0

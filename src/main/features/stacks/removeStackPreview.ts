@@ -1,4 +1,3 @@
-// What removing a stack would do: what goes, what stays, and who uses it from outside.
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
 import { isInSwarmRegistry, registryStack } from '../../../shared/apps/swarmRegistry.ts'
@@ -46,14 +45,14 @@ export async function removeStackPreview(
   ]
   return {
     title: `Remove ${stack}?`,
-    intro: 'Its services stop and go, and what was made for them after that.',
+    intro: 'Stops and removes the stack’s services, then its secrets, configs and networks.',
     consequences: [
       ...(services.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${counted(services.length, 'service')} with ${counted(tasks.length, 'running task')} ${services.length === 1 ? 'goes' : 'go'}.`,
+              `${counted(services.length, 'service')} with ${counted(tasks.length, 'running task')} ${services.length === 1 ? 'is' : 'are'} removed.`,
               names(services),
             ),
           ]),
@@ -81,7 +80,7 @@ export async function removeStackPreview(
             consequence(
               'bad',
               `The ${secrets.length === 1 ? 'value of 1 secret is' : `values of ${secrets.length} secrets are`} lost.`,
-              'No engine gives a secret back: have their files at hand to deploy the stack again.',
+              'Docker never reveals secret values. You will need their files to deploy the stack again.',
             ),
           ]),
       ...(going.length === 0
@@ -89,7 +88,7 @@ export async function removeStackPreview(
         : [
             consequence(
               'bad',
-              `${counted(going.length, 'volume')} ${going.length === 1 ? 'is' : 'are'} removed with the data.`,
+              `${counted(going.length, 'volume')} ${going.length === 1 ? 'is' : 'are'} removed, including all data.`,
               listed(
                 going.map(({ node, name }) => `${name} on ${state.nodes.get(node)?.hostname ?? node}`),
                 8,
@@ -102,22 +101,22 @@ export async function removeStackPreview(
             consequence(
               'warn',
               `${names(pulling)} cannot start on a node that does not have the image yet.`,
-              'Running tasks go on. Deploy these apps again to copy their images to the nodes.',
+              'Running tasks are not affected. Deploy these apps again to copy their images to the nodes.',
             ),
           ]),
       ...heldBack.map(({ what, users }) =>
         consequence(
           'warn',
-          `${what.charAt(0).toUpperCase()}${what.slice(1)} stays: ${listed(users)} ${users.length === 1 ? 'uses' : 'use'} it.`,
-          'All else goes; the removal ends with saying what stayed.',
+          `${what.charAt(0).toUpperCase()}${what.slice(1)} is kept because ${listed(users)} ${users.length === 1 ? 'uses' : 'use'} it.`,
+          'Everything else is removed. The result lists anything that was kept.',
         ),
       ),
-      // Without a count: which volumes there are, only their nodes know.
+      // There is no count, because only the nodes know which volumes exist.
       consequence(
         'ok',
-        `${action.volumes.length === 0 ? 'Volumes' : 'All other volumes'} stay on the nodes, with the data.`,
+        `${action.volumes.length === 0 ? 'Volumes' : 'All other volumes'} and their data stay on the nodes.`,
       ),
-      consequence('ok', 'Images and external networks, secrets and configs stay.'),
+      consequence('ok', 'Images and external networks, secrets and configs are kept.'),
     ],
     commands: commandLine(action),
     confirm: `Remove ${stack}`,
@@ -125,7 +124,7 @@ export async function removeStackPreview(
     typedName: stack,
     note:
       secrets.length === 0
-        ? 'Cannot be undone. Its revisions are kept: going back to one deploys it again, without the data that went.'
-        : 'Cannot be undone. Its revisions are kept, but not what secrets hold: to deploy one again, edit its files and add those of the secrets.',
+        ? 'Cannot be undone. Revisions are kept, so you can redeploy the stack by rolling back, but deleted data is not restored.'
+        : 'Cannot be undone. Revisions are kept, but secret values are not. To redeploy a revision, edit it and add the secret files.',
   }
 }

@@ -1,4 +1,3 @@
-// The volumes of a stack that is removed, each on its own node.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
@@ -7,7 +6,7 @@ import { takeSteps } from '../../core/actions/steps.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { removingNetworks, removingVolumes, type Gone } from './removeSteps.ts'
 
-/** Of another stack, and scaled to none: no container of it holds the volume. */
+/** A service of another stack, scaled to zero, so no container holds its volume. */
 const wiki = {
   ID: 'w',
   Spec: {
@@ -35,7 +34,7 @@ const host = {
   close: async () => {},
 }
 
-/** @param volumes their names, each with the node it is on */
+/** @param volumes pairs of volume name and node */
 async function remove(volumes: ReadonlyArray<readonly [string, string]>) {
   const gone: Gone = { said: [], stays: [] }
   const step = removingVolumes(
@@ -60,7 +59,7 @@ async function remove(volumes: ReadonlyArray<readonly [string, string]>) {
   return { error, last: seen.at(-1), log: seen.flatMap((each) => each.log) }
 }
 
-it('a volume that cannot be removed keeps no other one, and the error says which went', async () => {
+it('continues after a volume fails, and reports the removed volumes', async () => {
   const { error, log } = await remove([
     ['away', 'node3'],
     ['stuck', 'node1'],
@@ -72,7 +71,7 @@ it('a volume that cannot be removed keeps no other one, and the error says which
   expect(log.join('\n')).toMatch(/Remove volume stuck on node1 failed: .*device or resource busy/)
 })
 
-it('volumes that are gone already are as good as removed', async () => {
+it('counts missing volumes as removed', async () => {
   const { error, last } = await remove([
     ['gone', 'node1'],
     ['data', 'node2'],
@@ -84,7 +83,7 @@ it('volumes that are gone already are as good as removed', async () => {
   })
 })
 
-it('a volume that a service of another stack mounts stays, even while nothing of that runs', async () => {
+it('keeps a volume that another stack mounts, even without running tasks', async () => {
   const { error, last } = await remove([
     ['uploads', 'node1'],
     ['data', 'node1'],
@@ -96,12 +95,12 @@ it('a volume that a service of another stack mounts stays, even while nothing of
   expect(removed).toEqual(['/volumes/data'])
 })
 
-it('one that cannot be removed is named by the step', async () => {
+it('names a single volume in the step title', async () => {
   const { last } = await remove([['stuck', 'node1']])
   expect(last?.steps).toMatchObject([{ title: 'Remove volume stuck on node1', state: 'failed' }])
 })
 
-it('a network has gone once the connected engine has let go of it, too: only then may its name be used again', async () => {
+it('waits until the connected engine releases a network, so that its name can be reused', async () => {
   const left = [[{ Id: 'n1' }], [{ Id: 'n1' }], []]
   const engine = await fakeEngine(({ method }) =>
     method === 'DELETE' ? { status: 204, body: null } : { body: left.shift() ?? [] },

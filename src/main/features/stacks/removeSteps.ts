@@ -1,4 +1,3 @@
-// The steps of removing a stack: services, then what they used, networks once the tasks are gone, then the chosen volumes.
 import { AppError } from '../../../shared/errors.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import { removalSighting } from '../../core/actions/followRemoval.ts'
@@ -20,17 +19,17 @@ import { each } from '../../core/jobs/several.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { retry } from '../../core/jobs/waitUntil.ts'
 
-/** How far it got, for whoever stops in the middle, and for the end. */
+/** Collects results for the final message, which is also shown if the removal is stopped early. */
 export interface Gone {
   readonly said: string[]
-  /** What could not go since it is in use, with by whom: `secret shop_key, which mail_web uses`. */
+  /** For example, `secret shop_key, which mail_web uses`. */
   readonly stays: string[]
 }
 
 type Removable = { readonly id: string; readonly name: string }
 type Kind = 'service' | 'network' | 'secret' | 'config'
 
-/** DELETE of each, side by side. One that is in use keeps no other one. */
+/** Removes objects in parallel. An object that is in use does not block the others. */
 export function removingAll(
   kind: Kind,
   things: readonly Removable[],
@@ -56,7 +55,7 @@ export function removingAll(
   }
 }
 
-/** As in `secret shop_key, which mail_web uses`; in the engine's words where no service does that is known. */
+/** Falls back to Docker's message if no service is known to use the object. */
 function staying(what: string, id: string, heldBack: readonly HeldBack[], error: AppError): string {
   const users = heldBack.find((each) => each.id === id)?.users ?? []
   if (users.length === 0) return `${what} (${error.message.replace(/\.$/, '')})`
@@ -70,17 +69,17 @@ function outcomeOf(went: readonly Removable[], stays: readonly string[], gone: G
   }
   gone.stays.push(...stays)
   const detail = `In use: ${stays.join('; ')}`
-  const error = new AppError('engine.conflict', 'Others still use a part of this stack.', {
-    hint: 'Take what stays out of the services and containers that use it, then remove it, or the stack again.',
+  const error = new AppError('engine.conflict', 'Part of this stack is still in use.', {
+    hint: 'Detach the remaining objects from the services and containers that use them, then remove the objects or the stack again.',
   })
   return { state: 'failed', detail, error }
 }
 
-/** GET /tasks by the stack's label, which tasks of services that are gone still carry. */
+/** Finds tasks by the stack's label, which they keep after their service is removed. */
 export function awaitingTasks(stack: string, services: readonly LiveService[]): Step {
   const ids = new Set(services.map(({ id }) => id))
   return {
-    title: 'Wait until its tasks are gone',
+    title: 'Wait for tasks to stop',
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
       let total = 0
       const ended = yield* watch(tools, signal, {
@@ -107,11 +106,11 @@ export function awaitingTasks(stack: string, services: readonly LiveService[]): 
   }
 }
 
-/** A network is let go of by its nodes some moments after the last task; milliseconds. */
+/** Nodes release a network some time after its last task stops. */
 const networkMs = 90_000
 const everyMs = 1000
 
-/** DELETE /networks/{id}, tried again while something is still in it that goes by itself: no service of others. */
+/** Retries while a network is in use, unless a service outside the stack uses it. */
 export function removingNetworks(
   networks: readonly Removable[],
   heldBack: readonly HeldBack[],
@@ -127,7 +126,7 @@ export function removingNetworks(
         const { id, name } = network
         const isHeldBack = heldBack.some((each) => each.id === id)
         for (;;) {
-          // Looked at inside: to `insist`, a refusal may be an engine that fails for a while.
+          // Catch "in use" here, or the retry helper would treat it as a temporary Docker failure.
           const done = yield* insist(tools, signal, (engine, limit) =>
             removeObject(engine, 'network', id, name, limit).then(() => null, unlessInUse),
           )
@@ -151,7 +150,7 @@ export function removingNetworks(
         const seen = yield* insist(tools, signal, (engine, limit) => stillListed(engine, went, limit))
         if (seen === null) return { state: 'stopped' }
         if (!seen.value) break
-        yield { detail: 'The engine lets go of them' }
+        yield { detail: 'Waiting for Docker to release the networks' }
         await pause(everyMs / 4, signal)
       }
       return outcomeOf(went, stays, gone)
@@ -159,13 +158,9 @@ export function removingNetworks(
   }
 }
 
-/**
- * What the swarm has removed, the engine that is connected may hold for a moment more; it makes no new one of that name
- * meanwhile. Milliseconds.
- */
+/** The connected engine may briefly keep a removed network, and its name cannot be reused until then. */
 const letGoMs = 20_000
 
-/** GET /networks */
 async function stillListed(
   engine: Engine,
   networks: readonly Removable[],
@@ -180,25 +175,24 @@ async function stillListed(
 const isInUse = (error: unknown): error is AppError =>
   error instanceof AppError && /in use|active endpoints|has active/i.test(error.message)
 
-/** The error, where it says that something is in use. Throws any other. */
 function unlessInUse(error: unknown): AppError {
   if (isInUse(error)) return error
   throw error
 }
 
-/** A container that is being removed still holds its volume; milliseconds. */
+/** A container still holds its volumes while it is being removed. */
 const volumeMs = 30_000
 
 export interface GoingVolume {
-  /** The id of the node that has it, and what that is called. */
+  /** The node ID. */
   readonly node: string
   readonly hostname: string
   readonly name: string
 }
 
 /**
- * DELETE /volumes/{name} on the nodes themselves, but of none that a service mounts: by now that is another stack's, which
- * may run elsewhere or not at all. One that cannot be removed does not keep the others.
+ * Removes each volume on its node, and continues after failures. Skips any volume that a service mounts: that
+ * service belongs to another stack, and Docker would not notice it if it has no container on the node.
  */
 export function removingVolumes(
   volumes: readonly GoingVolume[],
@@ -255,7 +249,7 @@ async function removeVolume(
     })
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-    return { state: 'done', detail: 'It was gone already' }
+    return { state: 'done', detail: 'Already removed' }
   }
   gone.said.push(`volume ${name} on ${hostname}`)
   return { state: 'done', detail: 'Removed with its data' }

@@ -1,4 +1,4 @@
-// What going back to a revision would do: the plan of its files against what is live.
+// Previews a rollback by planning the revision's files against the live stack.
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -7,7 +7,7 @@ import { planConsequences } from './deployPreview.ts'
 import { planRestore } from './restoreStack.ts'
 import type { StackActionTools } from './tools.ts'
 
-/** Errors: `stack.revisionNotFound`, those of planning. */
+/** Errors: `stack.revisionNotFound`, or any planning error. */
 export async function restorePreview(
   engine: Engine,
   picture: () => Promise<ClusterState>,
@@ -18,14 +18,14 @@ export async function restorePreview(
   const { kept, held } = await planRestore(engine, action, tools, await picture(), signal)
   const { number } = kept.revision
   return {
-    title: `Go back to revision ${number} of ${action.stack}?`,
-    intro: `Its files of then are deployed again; that becomes a new revision.${kept.document.secretFiles.length > 0 ? ' Services get the secrets that the files name, with what those hold now.' : ''}`,
+    title: `Roll back to revision ${number} of ${action.stack}?`,
+    intro: `Redeploys this revision’s files as a new revision.${kept.document.secretFiles.length > 0 ? ' Secrets keep their current values.' : ''}`,
     consequences: planConsequences(held.plan),
     dataRisks: held.plan.dataRisks,
     commands: held.plan.commands,
-    confirm: `Go back to revision ${number}`,
+    confirm: `Roll back to revision ${number}`,
     destructive: held.plan.items.some(({ verb }) => verb === 'remove'),
     typedName: null,
-    note: 'Can be undone by going back again.',
+    note: 'You can undo this with another rollback.',
   }
 }

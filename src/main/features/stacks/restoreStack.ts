@@ -1,4 +1,4 @@
-// Goes back to what an earlier revision deployed: by the plan that the user saw, else by one that is made now.
+// Rolls back to an earlier revision, using the plan that the user reviewed or else a new plan.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { HeldPlan } from './heldPlans.ts'
@@ -11,7 +11,7 @@ import type { StackActionTools } from './tools.ts'
 
 export type RestoreAction = ActionOf<'stack.restore'>
 
-/** Errors: `stack.revisionNotFound`, `stack.planGone`, `stack.blocked`, those of planning and deploying. */
+/** Errors: `stack.revisionNotFound`, `stack.planGone`, `stack.blocked`, or any planning or deploy error. */
 export async function restoreStack(
   engine: Engine,
   action: RestoreAction,
@@ -23,7 +23,7 @@ export async function restoreStack(
     plan === undefined
       ? (await planRestore(engine, action, tools, await tools.picture(signal), signal)).held
       : tools.stacks.plans.get(plan, tools.connection.id, action.stack)
-  // A plan is deployed once: whoever does the same again gets a new one.
+  // A plan can be deployed only once, so omit its ID. Repeating the action then creates a new plan.
   return deployHeld(engine, held, rest, tools, signal)
 }
 

@@ -1,5 +1,4 @@
-// What a deploy leaves in the database, whatever the files hold, and how one goes back to it: the whole way from files over the
-// plan to the revision.
+// Follows files through plan and revision, to check that no secret reaches the database and that rollbacks work.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,13 +28,12 @@ interface Live {
   services?: Json[]
   secrets?: Json[]
   networks?: Json[]
-  /** What the tag web:1 names; images are looked up where it names any. */
+  /** The digest of web:1. Images are resolved only if this is set. */
   digest?: string
-  /** Images that tasks of shop_web were seen with. */
+  /** The image history of shop_web. */
   used?: string[]
 }
 
-/** A swarm that has `live`, and the stack `shop` in it. */
 async function stackOn(live: Live = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-revision-'))
   closing.push(() => rmSync(folder, { recursive: true, force: true }))
@@ -83,10 +81,10 @@ async function stackOn(live: Live = {}) {
   return {
     plan,
     stacks,
-    /** As releases wrote revisions that kept no images. */
+    /** Simulates revisions from releases that did not store images. */
     loseImages: () =>
       database.exec("UPDATE stack_revisions SET document = json_remove(document, '$.images')"),
-    /** As a host that cannot seal anything loses them with its program. */
+    /** Simulates a restart of a host that has no encrypted storage. */
     loseVariables: () => sealed.clear(),
     back: async (revision: string, prune?: boolean) =>
       (
@@ -96,7 +94,10 @@ async function stackOn(live: Live = {}) {
           signal,
         )
       ).held,
-    /** Writes a deploy down as one that converged. @param sent logins, by the service's id @returns the revision's id, and all that is written of revisions */
+    /**
+     * Records a successful deploy. Returns the revision's ID and a dump of the revisions table.
+     * @param sent registry credentials by service ID
+     */
     deploy: async (source: StackSource, sent: Readonly<Record<string, string>> = {}) => {
       const held = await plan(source)
       expect(held.plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
@@ -135,7 +136,7 @@ const live = (name: string, more: Json = {}, spec: Json = {}): Json => ({
   ...more,
 })
 
-it('Variables that were lost, given again for a deploy that changes nothing, are kept with the revision that stands', async () => {
+it('stores re-entered variables with the current revision if the deploy changes nothing', async () => {
   const swarm: Live = {}
   const { deploy, plan, loseVariables, stacks } = await stackOn(swarm)
   const files = source({ 'stack.yml': web().replace(':1', ':${TAG}') }, { env: { TAG: '2.14' } })
@@ -157,10 +158,10 @@ it('Variables that were lost, given again for a deploy that changes nothing, are
   expect(stacks.variables.kept(id, ['TAG'])).toEqual({ TAG: '2.14' })
 })
 
-describe('going back after a tag has moved', () => {
+describe('rolling back after a tag has moved', () => {
   const [old, young] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`]
   const files = source({ 'stack.yml': web() })
-  /** Revision 1 ran `old`, revision 2 runs `young`. */
+  /** Revision 1 ran `old`, and revision 2 runs `newer`. */
   const moved = async () => {
     const swarm: Live = { digest: old }
     const stack = await stackOn(swarm)
@@ -175,12 +176,12 @@ describe('going back after a tag has moved', () => {
     services: [{ spec: { TaskTemplate: { ContainerSpec: { Image: image } } } }],
   })
 
-  it('runs the image of then', async () => {
+  it('uses the revision’s original image', async () => {
     const { back, id } = await moved()
     expect(await back(id)).toMatchObject(running(`web:1@${old}`))
   })
 
-  it('finds the image of then for a revision that did not keep it, or says that the tag may have moved', async () => {
+  it('finds an unrecorded image in the history, or warns that the tag may have moved', async () => {
     const { back, id, swarm, loseImages } = await moved()
     loseImages()
     expect((await back(id)).plan.findings).toMatchObject([{ code: 'plan.tagMoved', item: 'shop_web' }])
@@ -188,7 +189,7 @@ describe('going back after a tag has moved', () => {
     expect(await back(id)).toMatchObject(running(`web:1@${old}`))
   })
 
-  it('says nothing where the tag is still the one of then', async () => {
+  it('does not warn if the tag points to the original image', async () => {
     const { back, id, swarm, loseImages } = await moved()
     loseImages()
     swarm.digest = old
@@ -196,10 +197,10 @@ describe('going back after a tag has moved', () => {
   })
 })
 
-describe('a secret that was deployed from here', () => {
+describe('a secret that Swarmdeck deployed', () => {
   const files = (value: string) => source({ 'stack.yml': `${web()}${secret('./db.txt')}`, 'db.txt': value })
 
-  it('is known to have another value in the files, which needs a new name', async () => {
+  it('needs a new name if its value changes', async () => {
     const swarm: Live = {}
     const { deploy, plan } = await stackOn(swarm)
     const { written } = await deploy(files('hush'))
@@ -208,7 +209,7 @@ describe('a secret that was deployed from here', () => {
 
     const same = await plan(files('hush'))
     expect(same.plan).toMatchObject({ blocked: false, findings: [] })
-    expect(same.plan.items.find(({ kind }) => kind === 'secret')?.note).toContain('deployed from here')
+    expect(same.plan.items.find(({ kind }) => kind === 'secret')?.note).toContain('matches the last deploy')
 
     const other = await plan(files('quiet'))
     expect(other.plan).toMatchObject({
@@ -224,7 +225,7 @@ describe('a secret that was deployed from here', () => {
     })
   })
 
-  it('is not known where somebody made it anew since, or what tells it was lost', async () => {
+  it('cannot be compared if it was recreated or its fingerprint was lost', async () => {
     const swarm: Live = {}
     const { deploy, plan, loseVariables } = await stackOn(swarm)
     await deploy(files('hush'))
@@ -237,7 +238,7 @@ describe('a secret that was deployed from here', () => {
   })
 })
 
-it('The login that a service was last sent with goes on to revisions that leave it alone, as old ones are forgotten', async () => {
+it('carries credential fingerprints forward to new revisions, except for removed services', async () => {
   const swarm: Live = { services: [live('shop_web'), live('shop_old')] }
   const { deploy, stacks } = await stackOn(swarm)
   await deploy(source({ 'stack.yml': web() }), { 'id of shop_web': 'login', 'id of shop_old': 'login' })
@@ -249,7 +250,7 @@ it('The login that a service was last sent with goes on to revisions that leave 
 })
 
 describe('the database never holds', () => {
-  it('the file of a secret that has become external and is sent all the same', async () => {
+  it('the leftover file of a secret that is now external', async () => {
     const { deploy } = await stackOn({ secrets: [live('db')] })
     const { written } = await deploy(
       source({ 'stack.yml': `${web()}secrets:\n  db:\n    external: true\n`, 'db.txt': 'hush' }),
@@ -257,7 +258,7 @@ describe('the database never holds', () => {
     expect(written).not.toContain('hush')
   })
 
-  it('files of a chosen folder that nothing names, but those of env_file and configs', async () => {
+  it('unreferenced files, although it stores env files and configs', async () => {
     const { deploy } = await stackOn()
     const { written } = await deploy(
       source({
@@ -272,7 +273,7 @@ describe('the database never holds', () => {
     expect(written).toContain('hello')
   })
 
-  it('the file of a secret that a later compose file defines anew', async () => {
+  it('the file of a secret that a later Compose file overrides', async () => {
     const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
     const { id, written } = await deploy(
       source(
@@ -289,7 +290,7 @@ describe('the database never holds', () => {
     expect((await back(id)).plan.blocked).toBe(false)
   })
 
-  it('the value of a secret in .env, which is sealed where the files are filled in from it', async () => {
+  it('a secret value from .env, which is encrypted if the files use it', async () => {
     const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
     const { id, written } = await deploy(
       source({
@@ -306,7 +307,7 @@ describe('the database never holds', () => {
     expect(then.env).toEqual({ DB_LOGIN: 'hush' })
   })
 
-  it('the value of a secret over several lines in .env, too', async () => {
+  it('a multiline secret value from .env', async () => {
     const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
     const { id, written } = await deploy(
       source({
@@ -320,7 +321,7 @@ describe('the database never holds', () => {
     expect((await back(id)).source.env).toEqual({ DB_LOGIN: 'hush\nquiet' })
   })
 
-  it('what a variable that may be a password fills into a command line, now or before', async () => {
+  it('a current or previous password that was interpolated into a command', async () => {
     const command = (password: string): Json => ({
       TaskTemplate: { ContainerSpec: { Image: 'web:1', Args: ['serve', `-p${password}`] } },
     })
@@ -344,11 +345,11 @@ describe('the database never holds', () => {
     expect(JSON.stringify(next.services)).toContain('-plouder')
   })
 
-  it('a value of a service in the refusal to overwrite it, which goes to the audit log', () => {
+  it('a service’s values in a conflict error, which goes to the audit log', () => {
     const [seen, now] = ['hush', 'quiet'].map((password) =>
       liveService(live('shop_web', {}, { TaskTemplate: { ContainerSpec: { Args: [`-p${password}`] } } })),
     )
-    if (seen === undefined || now === undefined) throw new Error('there are two')
+    if (seen === undefined || now === undefined) throw new Error('expected two services')
     expect(() => refuseIfChanged(seen, now, new Map())).toThrow(
       expect.objectContaining({
         message: 'shop_web changed since the plan was made: command.',
@@ -358,34 +359,31 @@ describe('the database never holds', () => {
   })
 })
 
-describe('going back', () => {
+describe('rolling back', () => {
   const labelled = { Labels: { 'com.docker.stack.namespace': 'shop', seen: 'yes' } }
 
   it.each([
     ['stack.yml', './a/../db.txt', 'db.txt'],
     ['deploy/stack.yml', '../secrets/db.txt', 'secrets/db.txt'],
-  ])(
-    'from %s with the secret %s sends no value in place of the one that is not kept',
-    async (yml, file, path) => {
-      const swarm: Live = { secrets: [live('shop_db')] }
-      const { deploy, back } = await stackOn(swarm)
-      const { id } = await deploy(source({ [yml]: `${web()}${secret(file)}`, [path]: 'hush' }))
+  ])('to %s sends no data for the unstored secret %s', async (yml, file, path) => {
+    const swarm: Live = { secrets: [live('shop_db')] }
+    const { deploy, back } = await stackOn(swarm)
+    const { id } = await deploy(source({ [yml]: `${web()}${secret(file)}`, [path]: 'hush' }))
 
-      swarm.secrets = [live('shop_db', {}, labelled)]
-      const relabels = await back(id)
-      expect(relabels.plan.blocked).toBe(false)
-      expect(relabels.objects).toMatchObject([{ name: 'shop_db', verb: 'update' }])
-      expect(relabels.objects[0]?.body).not.toHaveProperty('Data')
+    swarm.secrets = [live('shop_db', {}, labelled)]
+    const relabels = await back(id)
+    expect(relabels.plan.blocked).toBe(false)
+    expect(relabels.objects).toMatchObject([{ name: 'shop_db', verb: 'update' }])
+    expect(relabels.objects[0]?.body).not.toHaveProperty('Data')
 
-      swarm.secrets = []
-      const gone = await back(id)
-      expect(gone.plan.findings).toMatchObject([
-        { severity: 'error', code: 'plan.secretGone', item: 'shop_db' },
-      ])
-    },
-  )
+    swarm.secrets = []
+    const gone = await back(id)
+    expect(gone.plan.findings).toMatchObject([
+      { severity: 'error', code: 'plan.secretGone', item: 'shop_db' },
+    ])
+  })
 
-  it('removes what later revisions added, and nothing that others put into the stack', async () => {
+  it('removes services from later revisions, but not services that others added', async () => {
     const swarm: Live = { services: [live('shop_left')] }
     const { deploy, back } = await stackOn(swarm)
     const { id } = await deploy(source({ 'stack.yml': web() }))

@@ -1,4 +1,4 @@
-// The table `stack_revisions`: what was deployed from here, by swarm and stack.
+// The `stack_revisions` table: the deploy history of each swarm and stack.
 import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
@@ -7,38 +7,38 @@ import { isGone, thisProgram } from '../../core/store/program.ts'
 import { inStore } from '../../core/store/database.ts'
 
 export const revisionDocument = z.object({
-  /** Without files that a secret reads or nothing does, and without variables that were given beside the files. */
+  /** Excludes secret files, unreferenced files and the values of `env`. */
   source: stackSource,
-  /** Files that were left out, since a secret reads them. */
+  /** Paths of the files that were omitted because they contain secrets. */
   secretFiles: z.array(z.string()),
-  /** Names of variables that were given beside the files. */
+  /** Names only. The values are stored encrypted. */
   variables: z.array(z.string()),
   plan: stackPlan.nullable(),
   digests: z.record(z.string(), z.record(z.string(), z.string())),
-  /** By service, as it was sent: with its digest. Empty where an older release wrote it. */
+  /** Each service's deployed image, with its digest. Empty in revisions from older releases. */
   images: z.record(z.string(), z.string()).default({}),
   created: z.number().int(),
   updated: z.number().int(),
   removed: z.number().int(),
 })
 export type RevisionDocument = z.infer<typeof revisionDocument>
-/** With the run of the program that deploys it; empty where an older release wrote it. */
+/** `program` identifies the deploying process. It is empty in revisions from older releases. */
 const written = revisionDocument.extend({ program: z.string().default('') })
 export type KeptRevision = { readonly revision: StackRevision; readonly document: RevisionDocument }
 export type Outcome = StackRevision['outcome']
 
-/** Every function throws `store.failed` where SQLite does. */
+/** Every method throws `store.failed` on a SQLite error. */
 export interface RevisionTable {
   /** Newest first. */
   list(swarmId: string, stack: string): KeptRevision[]
   /** The newest revision of each stack. */
   newest(swarmId: string): NewestRevision[]
   get(id: string): KeptRevision | null
-  /** @returns with its number, one more than the latest */
+  /** Assigns the next revision number. */
   add(swarmId: string, given: NewRevision): StackRevision
   /**
-   * One of another Swarmdeck, with its id. The first of a stack keeps its number, others get the next.
-   * @returns ids of those that made room for it; null where the stack has a newer one: nothing is added then
+   * Imports a revision from another Swarmdeck, keeping its ID. It keeps its number only if it is the stack's first.
+   * @returns the IDs of pruned revisions, or null if nothing was added because the stack has a newer revision
    */
   adopt(swarmId: string, given: KeptRevision): string[] | null
   settle(id: string, outcome: Outcome, detail: string): void
@@ -66,10 +66,10 @@ const row = z.object({
 })
 const columns = 'id, stack, number, at, who, via, outcome, detail, document'
 
-/** What a program that is gone left running: nobody follows it any more. */
-const left = { outcome: 'detached', detail: 'Swarmdeck ended in the middle of it' } as const
+/** Reported for a running deploy whose process has exited. */
+const left = { outcome: 'detached', detail: 'Swarmdeck exited during the deploy' } as const
 
-/** @param lives whether a process of that number runs: another program may use the same database at this moment */
+/** @param isAlive checks a PID, because another Swarmdeck process may be using the same database */
 export function revisionTable(database: DatabaseSync, lives?: (pid: number) => boolean): RevisionTable {
   const own = thisProgram()
   const read = (given: unknown): KeptRevision => {
@@ -81,7 +81,7 @@ export function revisionTable(database: DatabaseSync, lives?: (pid: number) => b
     const revision = { ...rest, ...(isLeft ? left : {}), created, updated, removed, git: source.git }
     return { revision: stackRevision.parse(revision), document: kept }
   }
-  /** @returns ids of those that went */
+  /** Returns the IDs of the deleted revisions. */
   const dropOldest = (swarmId: string, stack: string): string[] =>
     database
       .prepare(

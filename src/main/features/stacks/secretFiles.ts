@@ -1,4 +1,4 @@
-// What of a stack's files is written down once they were deployed: nothing that a secret reads, nor what may be one.
+// Removes secrets, and anything that may be a secret, from a stack's files before they are stored.
 import type { StackFile, StackSource } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import { bytesOf } from '../../core/compose/load/decodeText.ts'
@@ -8,7 +8,7 @@ import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { cleanPath } from '../../core/compose/load/paths.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 
-/** Paths of the files that a secret reads, as `source` spells them. A compose file is none, whoever names it. */
+/** Returns paths as written in `source`. A Compose file never counts, even if a secret references it. */
 export function secretFilesOf({ read }: ComposeFile, source: StackSource): string[] {
   const compose = new Set(source.compose.map(cleanPath))
   const named = [...source.files.map(({ path }) => path), ...(source.kept ?? [])]
@@ -18,8 +18,9 @@ export function secretFilesOf({ read }: ComposeFile, source: StackSource): strin
 }
 
 /**
- * The files that are written down: those that were read for something else than a secret. What nothing reads may hold one, as
- * the file of a secret that has become external. Secrets whose files were left out are in `kept`; `env` is for sealing.
+ * Keeps only files that are used by something other than a secret. Unreferenced files are dropped, since they may
+ * be left over from a secret that is now external. In the result, `kept` lists the omitted secret files, and
+ * `env` must be stored encrypted.
  */
 export function storedSource(source: StackSource, file: ComposeFile): StackSource {
   const kept = secretFilesOf(file, source)
@@ -34,15 +35,15 @@ export function storedSource(source: StackSource, file: ComposeFile): StackSourc
         .map((each) => textOf(each).trimEnd()),
     )
   const [secrets, unread] = [contents(true), contents(false)]
-  // What nothing reads may as well be a file with a version: there the variable's name decides. Several lines are a key, whatever
-  // its name.
+  // An unreferenced file may just hold a version number, so the variable's name decides in that case.
+  // A multiline value is always treated as a private key.
   const isSecret = (name: string, value: string): boolean =>
     value !== '' && (value.includes('\n') || secrets.has(value) || (unread.has(value) && mayBeSecret(name)))
   const files = source.files
     .filter(isStored)
     .map((each) => (each === dotEnv ? shortened(each, dotEnvOf(source), isSecret) : each))
   const stored = { ...source, files, kept }
-  // What the shortened .env no longer says, as far as anything was filled in from it.
+  // Values removed from .env move to `env` if the files use them.
   const still = dotEnvOf(stored)
   const isEnvFile = dotEnv !== undefined && file.read.byOthers.has(cleanPath(dotEnv.path))
   const moved = [...dotEnvOf(source)].filter(
@@ -51,7 +52,6 @@ export function storedSource(source: StackSource, file: ComposeFile): StackSourc
   return { ...stored, env: { ...Object.fromEntries(moved), ...source.env } }
 }
 
-/** The same source without those files, and without the variables that were given beside them. */
 export function withoutSecrets(source: StackSource, secretFiles: readonly string[]): StackSource {
   const { kept: _, ...rest } = source
   return { ...rest, env: {}, files: source.files.filter(({ path }) => !secretFiles.includes(path)) }
@@ -60,8 +60,8 @@ export function withoutSecrets(source: StackSource, secretFiles: readonly string
 const textOf = (file: StackFile): string => Buffer.from(bytesOf(file)).toString()
 
 /**
- * `.env` with the bare name where a value is secret: a secret that was made from a variable has its value in both files. A name
- * alone takes its value from outside, here and in an env_file.
+ * Replaces `NAME=secret` with `NAME`, because a secret created from a variable has its value in `.env` too.
+ * A bare name takes its value from the environment, both in `.env` and in an env_file.
  */
 function shortened(
   file: StackFile,
@@ -70,7 +70,7 @@ function shortened(
 ): StackFile {
   const text = textOf(file)
   const statements: string[] = []
-  // A value in quotes may go on over several lines.
+  // A quoted value can span several lines.
   for (let at = 0; at <= text.length;) {
     const { end } = statementAt(
       text,

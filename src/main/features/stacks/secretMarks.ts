@@ -1,15 +1,15 @@
-// Whether a secret's file is still the one that it was deployed with. No engine gives a value back, but no id ever gets another
-// value: so a salted digest of what the engine took for an id answers that. It is sealed as passwords are, never written openly.
+// Detects whether a secret changed since it was deployed. Docker never returns a secret's value, but the value
+// of an ID is immutable, so a salted digest per ID is enough. The digests are stored encrypted.
 import { createHmac, randomBytes } from 'node:crypto'
 
-/** By the secret's id; by a service's, of the registry login that it was sent with. */
+/** Keyed by secret ID, or by service ID for registry credentials. */
 export type SecretMarks = Readonly<Record<string, string>>
 
-/** @param data as it is sent, in base64 */
+/** @param data in base64, as sent to Docker */
 export const markOf = (data: string, salt = randomBytes(16).toString('base64url')): string =>
   `${salt}.${createHmac('sha256', salt).update(data).digest('base64url')}`
 
-/** Null where nothing is known of that id. */
+/** Returns null if the ID has no fingerprint. */
 export function isAsMarked(marks: SecretMarks, id: string, data: string): boolean | null {
   const mark = marks[id]
   return mark === undefined ? null : markOf(data, mark.slice(0, mark.indexOf('.'))) === mark

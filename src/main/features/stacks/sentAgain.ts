@@ -1,15 +1,15 @@
-// Why a service that does not differ is sent all the same. The docker CLI sends every service of every deploy, and that is not
-// without effect: a job runs again, tasks that ended for good start again, and an update that stopped in the middle goes on.
+// The Docker CLI sends every service on every deploy, even if it is unchanged. That has effects: a job runs
+// again, exited tasks restart, and a paused update resumes.
 import { z } from 'zod'
 import { text, whole } from '../../core/docker/fields.ts'
 
-/** How a service stands beside its spec, as GET /services?status=true tells it. */
+/** From GET /services?status=true. */
 export interface Standing {
-  /** How often a job has been run; null for what is none. */
+  /** How many times a job has run. Null if the service is not a job. */
   readonly runs: number | null
   readonly running: number
   readonly desired: number
-  /** Whether its last update, or the way back from it, stopped in the middle. */
+  /** Whether the last update or rollback is paused. */
   readonly paused: boolean
 }
 
@@ -30,16 +30,16 @@ export const standingOf = ({
   paused: update?.State.endsWith('paused') ?? false,
 })
 
-/** What sending it again does, as a clause with the tasks that start; null where it does nothing. */
+/** Returns a note and the number of tasks that start, or null if redeploying has no effect. */
 export function sentAgain(
   { runs, running, desired, paused }: Standing,
   tasks: number,
 ): { readonly note: string; readonly tasks: number } | null {
-  if (runs !== null) return { note: 'It is a job, and runs again with each deploy', tasks }
-  if (paused) return { note: 'Its last update stopped in the middle, and goes on', tasks }
+  if (runs !== null) return { note: 'Jobs run again on every deploy', tasks }
+  if (paused) return { note: 'Its paused update will resume', tasks }
   if (running >= desired) return null
   return {
-    note: `${running} of ${desired} ${desired === 1 ? 'task' : 'tasks'} ${running === 1 ? 'runs' : 'run'}; those that ended start again`,
+    note: `${running} of ${desired} ${desired === 1 ? 'task' : 'tasks'} running; exited tasks will restart`,
     tasks: desired - running,
   }
 }

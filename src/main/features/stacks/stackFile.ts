@@ -1,5 +1,4 @@
-// The file that a service's stack was deployed from, which changes along with the service: without that, the next deploy takes
-// the change back.
+// Updates a stack's file when one of its services is changed, so that the next deploy does not revert the change.
 import { AppError } from '../../../shared/errors.ts'
 import { stable } from '../../../shared/util/json.ts'
 import { consequence } from '../../core/actions/consequence.ts'
@@ -20,10 +19,10 @@ import type { StackTools } from './stackTools.ts'
 
 const hasOldValues: StaleFileWarning = (stack) => [
   `The file of stack ${stack} still has the old values.`,
-  'The next deploy of the stack writes them back.',
+  'The next deploy of the stack will revert this change.',
 ]
 
-/** The preview of a change with what becomes of the stack's file. */
+/** Adds the effect on the stack's file to a preview. */
 async function preview(
   asked: Asked<StackActionTools>,
   wish: StackFileRequest,
@@ -38,14 +37,14 @@ async function preview(
   return isThere ? body : withFileChange(body, wish, stack, file, stale)
 }
 
-/** The stack whose next deploy would take the change back; null where there is none, or nothing changes. */
+/** Returns the stack whose next deploy would revert the change, or null. */
 function stackToTell(specs: SpecPair): string | null {
-  // Files name no digest.
+  // Ignore image digests, which are added at deploy time.
   const [before, after] = specs.map((spec) => stable(spec).replace(/@sha256:[0-9a-f]+/g, ''))
   return before === after ? null : stackOf(labelMap.parse(specs[0]['Labels']))
 }
 
-/** Pure. @param file the change, or why there can be none */
+/** @param file the file change, or the reason why the file cannot be changed */
 export function withFileChange(
   preview: PreviewBody,
   { stackFile }: Pick<StackFileRequest, 'stackFile'>,
@@ -59,8 +58,8 @@ export function withFileChange(
     isPossible && stackFile === true
       ? consequence(
           'ok',
-          'The next deploy of the stack keeps this.',
-          `The change goes into ${file.path}, as a new revision of ${stack}.`,
+          'The next deploy of the stack keeps this change.',
+          `The change is saved to ${file.path} as a new revision of ${stack}.`,
         )
       : consequence('warn', text, `${detail}${isPossible ? '' : ` ${file.message} ${file.hint}`}`.trim())
   return {
@@ -71,8 +70,8 @@ export function withFileChange(
 }
 
 /**
- * Looks at the file before the service changes, where the wish asks for that.
- * @returns writes it once the service is changed: what fails then is a warning
+ * If requested, prepares the file change before the service is updated.
+ * @returns a function that saves the file after the update, and reports failures as warnings
  */
 async function keeper(
   asked: Asked<StackActionTools>,
@@ -92,7 +91,7 @@ async function keeper(
       return { warnings: [], ...(await keepChangedFile(file, asked.tools, specs)) }
     } catch (thrown) {
       const { message } = toAppError(thrown, 'The new revision')
-      return { warnings: [`The file of its stack was not changed. ${message}`] }
+      return { warnings: [`The stack’s file was not updated. ${message}`] }
     }
   }
 }

@@ -1,4 +1,4 @@
-// What actions on stacks may use: plans that are held, what was deployed before, and the variables given then.
+// The stores and lookups that stack actions depend on.
 import { z } from 'zod'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { ImageUses } from '../../core/store/imageUses.ts'
@@ -16,12 +16,11 @@ export interface StackTools {
   readonly variables: KeptVariables
   readonly marks: KeptMarks
   readonly images: Pick<ImageUses, 'of'>
-  /** Services whose replicas a rule keeps within their load. */
+  /** Services that an autoscaling rule manages. */
   readonly scaledByLoad: (connectionId: string) => ScaledByLoad
   readonly lastLocation: (connectionId: string, serviceId: string) => LastLocation | null
-  /** For the repositories that stacks come from. */
   readonly git: GitDeps
-  /** What only the nodes know of the volumes and ports of a stack; never fails. */
+  /** Queries the nodes for a stack's volumes and ports. Never throws. */
   readonly nodes: (
     connectionId: string,
     stack: string,
@@ -30,19 +29,19 @@ export interface StackTools {
   ) => Promise<SeenNodes>
 }
 
-/** Variables that were given beside the files: they may be passwords, so they are sealed as those are. */
+/** Variables may contain passwords, so they are stored encrypted. */
 export interface KeptVariables {
   keep(revisionId: string, env: Readonly<Record<string, string>>): Promise<void>
   forget(revisionId: string): void
-  /** Null where there were some and they are no longer known. */
+  /** Returns null if the revision had variables but their values are lost. */
   kept(revisionId: string, names: readonly string[]): Readonly<Record<string, string>> | null
 }
 
-/** What tells whether a secret changed since a revision was deployed; sealed beside its variables and forgotten with them. */
+/** Fingerprints are encrypted alongside a revision's variables, and deleted with them. */
 export interface KeptMarks {
-  /** Besides those that it has. */
+  /** Merges with the revision's existing fingerprints. */
   keep(revisionId: string, marks: SecretMarks): Promise<void>
-  /** Empty where none are known (any more). */
+  /** Returns an empty object if none are stored. */
   kept(revisionId: string): SecretMarks
 }
 
@@ -78,6 +77,6 @@ export function keptMarks(secrets: Pick<Secrets, 'keep' | 'one'>): KeptMarks {
   }
 }
 
-/** All that revisions tell. The newest comes last: a service may get another login, where a secret never gets another value. */
+/** Newer revisions take precedence, because a service's credentials can change. A secret's value cannot. */
 export const marksOf = (history: readonly KeptRevision[], marks: KeptMarks): SecretMarks =>
   Object.fromEntries(history.toReversed().flatMap(({ revision }) => Object.entries(marks.kept(revision.id))))

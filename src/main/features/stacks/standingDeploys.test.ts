@@ -1,4 +1,3 @@
-// What a live stack stands by, after deploys that ended well and others.
 import { expect, it } from 'vitest'
 import type { StackRevision } from '../../../shared/model/stack.ts'
 import { canonical } from '../services/canonical.ts'
@@ -48,7 +47,7 @@ const seen = (history: Parameters<typeof standingDeploys>[0], now: LiveSwarm) =>
 }
 const first = deploy(1, { web: 'web:1', api: 'api:1' })
 
-it('a deploy that nobody followed to its end is live all the same, not a change by hand', () => {
+it('treats a detached deploy as live, not as drift', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'detached')
   expect(seen([second, first], live({ web: 'web:2', api: 'api:2' }))).toEqual({
     newest: 2,
@@ -57,7 +56,7 @@ it('a deploy that nobody followed to its end is live all the same, not a change 
   })
 })
 
-it('after a deploy that got half way each service stands by another one, and the way back is the one before', () => {
+it('tracks each service separately after a partial deploy, and undoes to the previous revision', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'failed')
   expect(seen([second, first], live({ web: 'web:2', api: 'api:1' }))).toEqual({
     newest: 2,
@@ -66,7 +65,7 @@ it('after a deploy that got half way each service stands by another one, and the
   })
 })
 
-it('what was rolled back stands by the deploy before', () => {
+it('assigns a rolled-back service to the previous revision', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:1' }, 'rolledBack')
   expect(seen([second, first], live({ web: 'web:1' }))).toMatchObject({
     newest: 1,
@@ -75,13 +74,13 @@ it('what was rolled back stands by the deploy before', () => {
   })
 })
 
-it('a change by hand is one against the nearest deploy, and older ones than the last that converged do not count', () => {
+it('measures drift against the closest revision since the last successful deploy', () => {
   const second = deploy(2, { web: 'web:2' }, 'failed')
   const third = deploy(3, { web: 'web:3' })
   expect(seen([second, first], live({ web: 'web:2' }, 5)).services).toEqual(['shop_web 2 replicas'])
   expect(seen([third, first], live({ web: 'web:1' })).services).toEqual(['shop_web 3 image'])
 })
 
-it('a stack that is gone stands by none', () => {
+it('finds no revision for a removed stack', () => {
   expect(seen([first], live({}))).toEqual({ newest: null, whole: null, services: [] })
 })

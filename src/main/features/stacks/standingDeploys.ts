@@ -1,5 +1,5 @@
-// Which deploy from here each live service stands by: after one that failed, was stopped or rolled back, some may be as it left
-// them and others as one before did.
+// Finds the revision that each live service is running. After a failed, stopped or rolled-back deploy, the
+// services of a stack can be on different revisions.
 import { canonical, driftOf, serviceFields, type FieldDigests } from '../services/index.ts'
 import { networkNames, type LiveSwarm } from './liveStack.ts'
 import { isScaled, type ScaledByLoad } from './presentReplicas.ts'
@@ -7,20 +7,23 @@ import type { KeptRevision } from './revisionTable.ts'
 
 export interface StandingService {
   readonly by: KeptRevision
-  /** Names of the fields that are otherwise: somebody changed them by hand. */
+  /** Names of the fields that were changed manually. */
   readonly drift: readonly string[]
 }
 
 export interface StandingDeploys {
-  /** By name; without services that no deploy from here made. */
+  /** By service name. Omits services that Swarmdeck did not deploy. */
   readonly services: ReadonlyMap<string, StandingService>
-  /** The newest that a service stands by; null where none does. */
+  /** The newest revision that any service is running. */
   readonly newest: KeptRevision | null
-  /** The newest that is live as a whole, or was: what going back leads to. Never one that got half way. */
+  /** The newest revision that was fully deployed, which is the target of an undo. */
   readonly whole: KeptRevision | null
 }
 
-/** @param history newest first @param scaledByLoad their replicas are nobody's change by hand. Pure. */
+/**
+ * @param history newest first
+ * @param scaledByLoad autoscaled services, whose replica count is not drift
+ */
 export function standingDeploys(
   history: readonly KeptRevision[],
   live: LiveSwarm,
@@ -41,7 +44,7 @@ export function standingDeploys(
         const deployed = by.document.digests[name]
         return deployed === undefined ? [] : [{ by, drift: driftOf(now, deployed).filter(isOther) }]
       })
-      // Of two that are as near the newer one stays first
+      // The sort is stable, so the newer revision wins a tie.
       .toSorted((a, b) => a.drift.length - b.drift.length)
     if (nearest !== undefined) services.set(name, nearest)
   }
@@ -56,6 +59,5 @@ export function standingDeploys(
   }
 }
 
-/** What each service was deployed with. */
 export const digestsStanding = ({ services }: StandingDeploys): FieldDigests =>
   Object.fromEntries([...services].map(([name, { by }]) => [name, by.document.digests[name] ?? {}]))

@@ -1,4 +1,4 @@
-// What a rule does not send again: finished jobs, and updates that were rolled back.
+// A rule must not rerun finished jobs or repeat updates that were rolled back.
 import { describe, expect, it } from 'vitest'
 import { sampleService, sampleTask } from '../../../testing/shared/samples.ts'
 import type { UpdateState } from '../../../shared/model/service.ts'

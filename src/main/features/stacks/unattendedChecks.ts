@@ -14,7 +14,7 @@ type HoldReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBac
 
 const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
 const LOOKUP_HINT =
-  'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Resolve no image”; later commits keep that choice.'
+  'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Do not resolve images”; later commits keep that choice.'
 
 /** `stack.blocked`, with the reason in `details.reason`. */
 export const heldBack = (stack: string, reason: HoldReason, because: string, hint = REVIEW_HINT): AppError =>

@@ -38,7 +38,7 @@ const web = {
 const file = (path: string) => ({ path, text: 'a', encoding: 'utf8' as const })
 const files = [file('site/css/a.css'), file('sites.txt')]
 
-test('the files of a folder go into the new volume that stands for it, on the node of its service', () => {
+test('copies a folder’s files into its new volume on the service’s node', () => {
   const { items, findings, fills } = planFiles([item('create')], [web], { files, compose: [] }, nodes, seen)
   expect(fills).toMatchObject([
     {
@@ -49,16 +49,18 @@ test('the files of a folder go into the new volume that stands for it, on the no
       files: [{ path: 'css/a.css' }],
     },
   ])
-  expect(items[0]?.note).toMatch(/1 file of site/)
+  expect(items[0]?.note).toMatch(/1 file from site/)
   expect(findings).toEqual([])
   expect(planFiles([item('leave')], [web], { files, compose: [] }, nodes, seen).fills).toEqual([])
 })
 
-test('a volume that starts without them is told before', () => {
+test('warns if a volume will start without its files', () => {
   const messages = (...rest: [typeof files, typeof seen]) =>
     planFiles([item('create')], [web], { files: rest[0], compose: [] }, nodes, rest[1]).findings.map(
       ({ message }) => message,
     )
-  expect(messages([], seen)).toEqual(['The volume shop_site starts empty: site is not among the files here.'])
+  expect(messages([], seen)).toEqual([
+    'The volume shop_site starts empty: site is not among the stack’s files.',
+  ])
   expect(messages(files, new Map())).toEqual(['The volume shop_site starts empty: node2 cannot be reached.'])
 })

@@ -1,4 +1,4 @@
-// Volumes that stand for a folder beside the Compose file: its files are copied into them where they are made.
+// If a volume replaces a bind-mounted folder, the folder's files are copied into it when it is created.
 import { at, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding, PlanItem, StackFile, StackSource } from '../../../shared/model/stack.ts'
@@ -19,7 +19,7 @@ interface Filled {
   readonly fills: readonly VolumeFill[]
 }
 
-/** Pure. @param items of the volumes; those that a node has already keep what is in them */
+/** @param items the plan's volume items. Existing volumes keep their content. */
 export function planFiles(
   items: readonly PlanItem[],
   wanted: readonly WantedService[],
@@ -40,13 +40,13 @@ export function planFiles(
     const fills = inside.length === 0 ? [] : fit.filter(({ id }) => seen.has(id))
     const why =
       inside.length === 0
-        ? `${folder} is not among the files here`
+        ? `${folder} is not among the stack’s files`
         : unread.length > 0
           ? `${listed(unread)} cannot be reached`
           : null
     const count = inside.length === 1 ? '1 file' : `${inside.length} files`
     return {
-      item: fills.length === 0 ? item : { ...item, note: `${item.note}. Gets ${count} of ${folder}` },
+      item: fills.length === 0 ? item : { ...item, note: `${item.note}. Gets ${count} from ${folder}` },
       findings: why === null ? [] : [startsEmpty(item.name, folder, why)],
       fills: fills.map((node) => ({ ...filling, files: inside, node })),
     }
@@ -58,7 +58,7 @@ export function planFiles(
   }
 }
 
-/** By their paths in the folder. That of the project itself holds what only Compose reads, too. */
+/** Returns paths relative to the folder. For the project root, skips Compose and env files. */
 function filesIn(folder: string, { files, compose }: Pick<StackSource, 'files' | 'compose'>): StackFile[] {
   if (folder === '.') return files.filter(({ path }) => !compose.includes(path) && !path.endsWith('.env'))
   return files.flatMap((file) =>
@@ -70,13 +70,13 @@ const startsEmpty = (volume: string, folder: string, why: string): PlanFinding =
   severity: 'warning',
   code: 'plan.volumeEmpty',
   message: `The volume ${volume} starts empty: ${why}.`,
-  hint: `If its service needs what is in ${folder}, add these files to the stack, or upload them to its task once it runs.`,
+  hint: `If the service needs the files in ${folder}, add them to the stack, or upload them once its task is running.`,
   item: volume,
   kind: 'volume',
   place: null,
 })
 
-/** How a service mounts a volume that is to hold a folder; null for any other. */
+/** Returns null unless the service mounts this volume in place of a folder. */
 function useOf({ name: service, spec }: WantedService, volume: string) {
   const container = at(spec, 'TaskTemplate', 'ContainerSpec')
   const mount = listOf(at(container, 'Mounts')).find((each) => at(each, 'Source') === volume)

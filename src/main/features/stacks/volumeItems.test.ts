@@ -1,4 +1,3 @@
-// What a plan says of volumes, which each node makes for itself.
 import { describe, expect, it } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { passwordMark } from '../storage/passwordMark.ts'
@@ -74,8 +73,8 @@ const plan = (part: Partial<VolumeScene>) =>
   planVolumes({ stack: 'shop', wanted: [], staying: [], live: [], seen: nothing, nodes, ...part })
 const local = { driver: 'local' }
 
-describe('a volume of the files', () => {
-  it('is created on each node that may run its tasks, which keeps its own data', () => {
+describe('a volume declared in the files', () => {
+  it('is created separately on each eligible node', () => {
     const { items, findings } = plan({ wanted: [service(spec('shop_data', { Labels: own }))] })
     expect(items).toMatchObject([
       {
@@ -88,7 +87,7 @@ describe('a volume of the files', () => {
         },
       },
     ])
-    expect(items[0]?.note).toMatch(/^Made on each of node1, node2 and node10 .*Each node keeps its own/)
+    expect(items[0]?.note).toMatch(/^Created on each of node1, node2 and node10 .*Each node keeps its own/)
     expect(findings).toMatchObject([
       {
         code: 'plan.dataStays',
@@ -97,12 +96,12 @@ describe('a volume of the files', () => {
     ])
   })
 
-  it('is made on the one node that its constraint leaves, without a word about others', () => {
+  it('is created on one node if a constraint pins its service', () => {
     const wanted = [service(spec('shop_data', { Labels: own }, 'node.hostname == node2'))]
-    expect(plan({ wanted }).items[0]?.note).toBe('Made on node2 when its task starts')
+    expect(plan({ wanted }).items[0]?.note).toBe('Created on node2 when its task starts')
   })
 
-  it('does not move with its service, which is told with the node that has it', () => {
+  it('causes a warning that suggests its node if the service can move', () => {
     const single = { ...spec('shop_data', { Labels: own }), Mode: { Replicated: { Replicas: 1 } } }
     const seen = having('shop_data', local, 'node2')
     const [finding] = plan({ wanted: [service(single)], seen }).findings
@@ -116,14 +115,14 @@ describe('a volume of the files', () => {
     expect(plan({ wanted: [service(external)], seen }).findings).toMatchObject([{ code: 'plan.dataStays' }])
   })
 
-  it('stays where it is already', () => {
+  it('is kept on a node that already has it', () => {
     const wanted = [service(spec('shop_data', { Labels: own }))]
     const { items } = plan({ wanted, seen: having('shop_data', local, 'node2') })
     expect(items).toMatchObject([{ verb: 'leave', fields: [] }])
-    expect(items[0]?.note).toMatch(/^Stays on node2; made on node1 and node10 when a task moves there/)
+    expect(items[0]?.note).toMatch(/^Stays on node2; created on node1 and node10 when a task moves there/)
   })
 
-  it('that a node has with other options is named with that node, and stays as it is there', () => {
+  it('causes a warning if a node has it with different options', () => {
     const nfs = { DriverConfig: { Name: 'local', Options: { type: 'nfs', device: ':/new' } }, Labels: own }
     const { items, findings } = plan({
       wanted: [service(spec('shop_media', nfs))],
@@ -134,66 +133,66 @@ describe('a volume of the files', () => {
       nodes: [{ state: 'absent' }, { state: 'absent' }, { hostname: 'node10', state: 'differs' }],
     })
     expect(findings).toMatchObject([{ code: 'plan.volumeDiffers', item: 'shop_media', kind: 'volume' }])
-    expect(findings[0]?.message).toContain('on node10 already with another device than')
+    expect(findings[0]?.message).toContain('on node10 with different options (device)')
   })
 
-  it('that a node mounts with another password is named, too, and neither password', () => {
+  it('reports a different password without showing either value', () => {
     const cifs = (password: string) => ({ type: 'cifs', o: `username=web,password=${password}` })
     const of = spec('shop_media', { DriverConfig: { Name: 'local', Options: cifs('hush2') }, Labels: own })
     const planned = (password: string) =>
       plan({ wanted: [service(of)], seen: having('shop_media', { ...local, ...cifs(password) }, 'node1') })
-    expect(planned('hush1').findings[0]?.message).toContain('on node1 already with another password than')
+    expect(planned('hush1').findings[0]?.message).toContain('on node1 with different options (password)')
     expect(planned('hush1').items[0]?.volume?.nodes[0]).toMatchObject({ differs: ['password'] })
     expect(JSON.stringify(planned('hush1'))).not.toContain('hush')
     expect(planned('hush2').findings).toEqual([])
   })
 
-  it('shows no password that mounts it', () => {
+  it('never shows its mount password', () => {
     const cifs = { DriverConfig: { Options: { o: 'username=web,password=hush' } }, Labels: own }
     const answer = plan({ wanted: [service(spec('shop_media', cifs))] })
     expect(JSON.stringify(answer)).not.toContain('hush')
   })
 
-  it('is not created by a plan in which nothing of its services changes', () => {
+  it('is not created if none of its services changes', () => {
     const of = spec('shop_data', { Labels: own })
     const wanted = [service(of, live('shop_web', of), false)]
     expect(plan({ wanted }).items).toMatchObject([
-      { verb: 'leave', note: expect.stringMatching(/^Not there yet: no task has mounted it/) },
+      { verb: 'leave', note: expect.stringMatching(/^Not created yet, because no task has mounted it/) },
     ])
     expect(plan({ wanted, seen: new Map() }).items[0]?.note).toMatch(
-      /node1, node2 and node10 could not be asked/,
+      /node1, node2 and node10 could not be checked/,
     )
   })
 })
 
 describe('an external volume', () => {
-  it('is taken with whatever options it has', () => {
+  it('is accepted with any options', () => {
     const wanted = [service(spec('media', {}))]
     const seen = having('media', { driver: 'local', type: 'nfs' }, 'node1', 'node2', 'node10')
     expect(plan({ wanted, seen })).toMatchObject({ findings: [], items: [{ verb: 'leave' }] })
   })
 
-  it('that is nowhere is told, since each node would make an empty one', () => {
+  it('causes a warning if no node has it', () => {
     const { items, findings } = plan({ wanted: [service(spec('media', {}))] })
     expect(items).toMatchObject([{ verb: 'leave' }])
     expect(findings).toMatchObject([{ code: 'plan.volumeMissing', item: 'media' }])
   })
 })
 
-describe('a volume that the files no longer have', () => {
+describe('a volume that was removed from the files', () => {
   const before = live('shop_db', spec('shop_data', { Labels: own }))
   const seen = having('shop_data', local, 'node1')
 
-  it('stays with its data, and that is said once', () => {
+  it('is kept, with a note in the first plan only', () => {
     const now = plan({ live: [before], seen })
     expect(now.items).toMatchObject([
-      { verb: 'leave', note: 'No service of shop mounts it any more; it stays on node1 with its data' },
+      { verb: 'leave', note: 'No service of shop mounts it anymore; it stays on node1 with its data' },
     ])
     expect(now.findings).toMatchObject([{ severity: 'note', code: 'plan.volumeLeft' }])
     expect(plan({ seen })).toMatchObject({ findings: [], items: [{ name: 'shop_data' }] })
   })
 
-  it('is still mounted where its service stays', () => {
+  it('is not listed if an unpruned service still mounts it', () => {
     expect(plan({ live: [before], staying: [before], seen })).toEqual({ items: [], findings: [] })
   })
 })

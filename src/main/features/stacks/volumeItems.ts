@@ -1,5 +1,5 @@
-// Volumes of the plan. The swarm makes none: each node makes its own when a task first mounts it there, and what a node has
-// under the name is used as it is, whatever the file says of its options.
+// Plans a stack's volumes. Swarm does not create them: each node does when a task first mounts one. If the node
+// already has a volume with that name, it is reused and the options in the file are ignored.
 import { byName } from '../../../shared/text/byName.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { passwordsIn } from '../../../shared/storage/volumeOptions.ts'
@@ -16,9 +16,9 @@ import { wantedVolumes, type WantedVolume } from './wantedVolumes.ts'
 export interface VolumeScene {
   readonly stack: string
   readonly wanted: readonly WantedService[]
-  /** Of the stack and not in the files, but staying. */
+  /** Services of the stack that are not in the files and will not be pruned. */
   readonly staying: readonly LiveService[]
-  /** All of the stack, as they run now. */
+  /** All current services of the stack. */
   readonly live: readonly LiveService[]
   readonly seen: SeenVolumes
   readonly nodes: readonly SwarmNode[]
@@ -28,7 +28,7 @@ type Planned = { readonly items: PlanItem[]; readonly findings: PlanFinding[] }
 
 const still = { kind: 'volume', id: null, restarts: false, tasks: 0 } as const
 
-/** Pure. What the services mount, then what is left of the stack's volumes once nobody mounts them. */
+/** Lists the mounted volumes first, then the stack's volumes that no service mounts. */
 export function planVolumes(scene: VolumeScene): Planned {
   const { wanted, staying, live, seen, nodes, stack } = scene
   const mounted = wantedVolumes(wanted)
@@ -56,7 +56,7 @@ export function planVolumes(scene: VolumeScene): Planned {
   }
 }
 
-/** A service that may run on several nodes, while each has its volumes for itself. One task on each node is meant so. */
+/** Warns if a service with local volumes can run on several nodes. For a global service, that is intended. */
 function leavingData(service: WantedService, { seen, nodes }: VolumeScene): PlanFinding[] {
   const { name, spec } = service
   const [mode = 'Replicated'] = Object.keys(recordOf(spec['Mode']))
@@ -82,7 +82,7 @@ function leavingData(service: WantedService, { seen, nodes }: VolumeScene): Plan
         copies === 1
           ? `${name} may move to another node, and its data in ${volumes} does not move with it.`
           : `The ${copies} tasks of ${name} may run on different nodes, and each node has its own ${volumes}.`,
-      hint: `Keep it on one node, as with the constraint node.hostname == ${place}, or put the data on a share.`,
+      hint: `Pin it to one node with a constraint such as node.hostname == ${place}, or put the data on a network share.`,
       item: name,
       place: null,
     },
@@ -104,7 +104,7 @@ function itemOf(volume: WantedVolume, { wanted, seen, nodes }: VolumeScene): One
   const has = places.filter(({ state }) => state === 'there' || state === 'differs')
   const unread = places.filter(({ state }) => state === 'unread')
   const begins = users.some(({ changes }) => changes)
-  // One that ran before had its volume already, even where no node could be asked.
+  // If a running service mounts the volume, assume that it exists even if no node could be checked.
   const ranBefore = users.some(
     ({ live }) => live !== null && wantedVolumes([live]).some((each) => each.name === name),
   )
@@ -148,7 +148,7 @@ function itemOf(volume: WantedVolume, { wanted, seen, nodes }: VolumeScene): One
 
 type Place = PlanVolume['nodes'][number]
 
-/** Every node that may run its tasks, and any other that has it. */
+/** Covers every eligible node, and any other node that has the volume. */
 function placesOf(
   volume: WantedVolume,
   nodes: readonly SwarmNode[],
@@ -170,7 +170,7 @@ function placesOf(
     .toSorted((a, b) => byName(a.hostname, b.hostname))
 }
 
-/** Keys of options, and `password` for what those hide; none where the stack does not make the volume. */
+/** Returns the differing option keys, plus `password` if the masked passwords differ. Empty if external. */
 function differences({ asked, passwordMark }: WantedVolume, found: SeenVolume): string[] {
   if (asked === null) return []
   const keys = Object.keys({ ...asked, ...found.options }).filter((key) => asked[key] !== found.options[key])
@@ -188,17 +188,17 @@ function noteOf(places: readonly Place[], isCreated: boolean, kind: string | nul
     ? may.length === 0
       ? 'No node can run its tasks yet'
       : may.length === 1
-        ? `Made on ${listed(may)} when its task starts`
-        : `Made on each of ${listed(may)} that runs a task of it`
+        ? `Created on ${listed(may)} when its task starts`
+        : `Created on each of ${listed(may)} when a task first runs there`
     : has.length === 0
       ? others.length === 0 && unread.length > 0
-        ? `Stays as it is; ${listed(unread)} could not be asked`
-        : 'Not there yet: no task has mounted it'
-      : `Stays on ${listed(has)}${others.length === 0 ? '' : `; made on ${listed(others)} when a task moves there`}`
-  // Who moves must know that the data does not.
+        ? `Unchanged; ${listed(unread)} could not be checked`
+        : 'Not created yet, because no task has mounted it'
+      : `Stays on ${listed(has)}${others.length === 0 ? '' : `; created on ${listed(others)} when a task moves there`}`
+  // Users need to know that local data does not follow a task to another node.
   const apart =
     kind === 'local' && has.length + may.length > 1
-      ? '. Each node keeps its own: a task on another node does not see what this one wrote'
+      ? '. Each node keeps its own data, which tasks on other nodes cannot see'
       : ''
   return `${where}${apart}`
 }
@@ -212,7 +212,7 @@ function differing(name: string, places: readonly Place[]): PlanFinding[] {
     {
       severity: 'warning',
       code: 'plan.volumeDiffers',
-      message: `The volume ${name} is on ${on} already with another ${listed(keys)} than the files say; tasks there use it as it is.`,
+      message: `The volume ${name} already exists on ${on} with different options (${listed(keys)}). Tasks there will use the existing options.`,
       hint: 'Migrate the volume to a new name, or remove it on that node while nothing uses it.',
       item: name,
       kind: 'volume',
@@ -269,7 +269,7 @@ function findMissingShare(
 const missing = (name: string, services: readonly string[]): PlanFinding => ({
   severity: 'warning',
   code: 'plan.volumeMissing',
-  message: `The external volume ${name} is on no node that may run ${listed(services)}: each makes an empty local one.`,
+  message: `The external volume ${name} does not exist on any node that can run ${listed(services)}. Each node will create an empty local volume.`,
   hint: 'Create it first on those nodes, or correct its name.',
   item: name,
   kind: 'volume',
@@ -291,7 +291,7 @@ function leftOver(
       verb: 'leave',
       fields: [],
       fieldCount: 0,
-      note: `No service of ${stack} mounts it${isNews ? ' any more' : ''}; it stays on ${where} with its data`,
+      note: `No service of ${stack} mounts it${isNews ? ' anymore' : ''}; it stays on ${where} with its data`,
       volume: {
         asked: null,
         nodes: on.map(({ id, hostname }) => ({
@@ -308,7 +308,7 @@ function leftOver(
             severity: 'note',
             code: 'plan.volumeLeft',
             message: `The volume ${name} is no longer mounted; it stays on ${where} with its data.`,
-            hint: 'Remove it under Storage once nobody needs what it holds.',
+            hint: 'Remove it under Storage when you no longer need its data.',
             item: name,
             kind: 'volume',
             place: null,

@@ -1,4 +1,4 @@
-// The named volumes that services mount, with what their tasks would make them of.
+// Lists the named volumes that services mount, with the options that Docker would create them with.
 import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { passwordMark } from '../storage/index.ts'
@@ -10,9 +10,9 @@ export interface WantedVolume {
   readonly name: string
   /** The services that mount it. */
   readonly services: readonly string[]
-  /** The driver under `driver`, and its options without passwords; null where the stack does not make it (external). */
+  /** The driver (under `driver`) and its options, with passwords masked. Null for an external volume. */
   readonly asked: Options | null
-  /** Of the options, to compare what `asked` leaves out. */
+  /** A fingerprint for comparing the passwords that `asked` masks. */
   readonly passwordMark: string
 }
 
@@ -21,7 +21,7 @@ interface NamedSpec {
   readonly spec: Json
 }
 
-/** One a name, in the order in which services mount them. */
+/** Returns one entry per volume name, in mount order. */
 export function wantedVolumes(services: readonly NamedSpec[]): WantedVolume[] {
   const found = new Map<string, WantedVolume>()
   for (const { name: service, spec } of services) {
@@ -41,7 +41,7 @@ export function wantedVolumes(services: readonly NamedSpec[]): WantedVolume[] {
   return [...found.values()]
 }
 
-/** A volume that the stack makes bears its label; what is external is taken as it is. */
+/** A volume that the stack creates has the stack's label. An external volume has no options. */
 function madeOf(mount: unknown): Pick<WantedVolume, 'asked' | 'passwordMark'> {
   const made = at(mount, 'VolumeOptions', 'DriverConfig')
   const labels = recordOf(at(mount, 'VolumeOptions', 'Labels'))
@@ -55,7 +55,7 @@ function madeOf(mount: unknown): Pick<WantedVolume, 'asked' | 'passwordMark'> {
   }
 }
 
-/** The driver among the options, as one more of them: each is a line to compare. */
+/** Treats the driver as one more option, so that it is compared in the same way. */
 export const optionsWithDriver = (driver: string, options: Options): Record<string, string> => ({
   driver: driver === '' ? 'local' : driver,
   ...maskedOptions(options),

@@ -1,10 +1,10 @@
-// A number for a stack's files, by which the cache knows answers about them: the files may hold passwords.
+// A numeric cache key for a stack's files. The files may contain passwords, so they cannot be the key themselves.
 import type { StackSource } from '../../../shared/model/stack.ts'
 
 const keys = new WeakMap<StackSource, number>()
 let made = 0
 
-/** The same object has the same number; another one, even with the same files, has another. */
+/** Based on object identity, so two sources with equal content get different keys. */
 export function sourceKey(source: StackSource): number {
   const known = keys.get(source)
   if (known !== undefined) return known

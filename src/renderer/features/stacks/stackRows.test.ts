@@ -5,7 +5,7 @@ import { stackRows } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 
 describe('stackRows', () => {
-  it('groups services by stack, sums their tasks without those of jobs and takes the worst word', () => {
+  it('groups services by stack, sums tasks except those of jobs, and uses the worst status', () => {
     const [auth, shop] = stackRows(
       [
         service({
@@ -27,7 +27,7 @@ describe('stackRows', () => {
     expect(shop).toMatchObject({ name: 'shop', running: 2, desired: 3, health: 'degraded', isDown: true })
     expect(shop && stackStatus(shop).word).toBe('Down')
   })
-  it('knows a stack of which only networks are left', () => {
+  it('includes a stack that has only networks left', () => {
     const network = sampleNetwork({ stack: 'shop' })
     expect(stackRows([], [network])).toMatchObject([{ name: 'shop', health: 'stopped' }])
   })

@@ -1,4 +1,4 @@
-// Stacks, grouped from the live services: services and networks that share the label com.docker.stack.namespace.
+// Groups services and networks into stacks by the label com.docker.stack.namespace.
 import { byName } from '../../../shared/text/byName.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -8,14 +8,14 @@ export interface StackRow extends StackTotals {
   readonly name: string
   readonly services: readonly Service[]
   readonly networks: readonly Network[]
-  /** Of its services, added up. */
+  /** The total across all services. */
   readonly restarts: number
   readonly restartsAtLeast: boolean
-  /** True where a service that should run has nothing running. */
+  /** True if a service that should be running has no running tasks. */
   readonly isDown: boolean
 }
 
-/** One row a stack, by name. */
+/** Sorted by name. */
 export function stackRows(services: readonly Service[], networks: readonly Network[]): readonly StackRow[] {
   const servicesOf = Map.groupBy(services, ({ stack }) => stack)
   const networksOf = Map.groupBy(networks, ({ stack }) => stack)

@@ -1,4 +1,4 @@
-// The word for a stack: the worst of its services.
+// A stack has the worst status of any of its services.
 import { healthStatus, type StatusAndWord } from '../../ui/status.ts'
 import type { StackRow } from './stackRows.ts'
 

@@ -1,4 +1,4 @@
-// The newest files of the repository that a stack came from, with what was changed of them here: a new name, an adapted key.
+// Fetches the newest files from a stack's repository, and merges in the edits that were made in Swarmdeck.
 import { join } from 'node:path'
 import { readFile, writeFile } from 'node:fs/promises'
 import { stable } from '../../../../shared/util/json.ts'
@@ -43,7 +43,7 @@ export function newestFiles(
       const [ours, then] = [before, base].map((source) =>
         source?.files.find((each) => each.path === earlierPath(theirs.path)),
       )
-      // Of .env, only names are kept where values may be secret.
+      // The stored .env has its secret values removed, which is not an edit.
       const isChanged =
         ours !== undefined && then !== undefined && ours.text !== then.text && theirs.path !== '.env'
       const isText = [ours, then, theirs].every((each) => each?.encoding === 'utf8')
@@ -85,7 +85,7 @@ async function readBase(
   return old?.source ?? null
 }
 
-/** Three versions of a file as one; where both changed a line, the newest counts. @param folder where git works on them */
+/** Three-way merge in which `theirs` wins conflicts. @param folder holds Git's temporary files */
 export async function merged(
   ours: Pick<StackFile, 'text'>,
   base: Pick<StackFile, 'text'>,

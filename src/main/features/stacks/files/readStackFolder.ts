@@ -1,4 +1,4 @@
-// Reads Compose files and what they name from a folder of this machine. Nothing else in it is read, whoever asks.
+// Reads Compose files, and the files they reference, from a local folder. No caller can make it read other files.
 import { open, readdir, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
@@ -21,20 +21,20 @@ const composeNames = [
   'stack.yaml',
   'stack.yml',
 ]
-/** A file that may be asked for by name must look like a Compose file. */
+/** Callers can request a file by name only if it looks like a Compose file. */
 const composeLike = /\.(ya?ml)$/i
 const mostFileBytes = 5 * 1024 ** 2
 const mostBytes = 32 * 1024 ** 2
 const mostFiles = 400
-/** Of the Compose files that a repository has. */
 const mostChoices = 12
-/** What a bind mount shows is brought only where it could become configs: a swarm's config holds 1000 KiB at most. */
+/** Bind-mounted files are imported only if they could become configs, which Swarm limits to 1000 KiB. */
 const mostMountBytes = 1000 * 1024
 const mostMountFiles = 50
 
 /**
- * @param path a folder, or one Compose file in it @param root where nothing may lead out of; the folder itself where left out
- * Errors: `input.invalid` for what is not there, is no Compose file, leads out of the folder, or is too much.
+ * @param path a folder or a Compose file
+ * @param root no file outside this folder is read. Defaults to the stack's folder.
+ * Errors: `input.invalid` if the path is missing, is not a Compose file, escapes the root or exceeds a limit.
  */
 export async function readStackFolder(
   path: string,
@@ -44,10 +44,10 @@ export async function readStackFolder(
 ): Promise<StackSource> {
   const given = resolve(expandPath(path))
   const kind = await stat(given).catch(() => null)
-  if (kind === null) throw refused(`There is no ${given} here.`, 'Enter the whole path of a folder or file.')
+  if (kind === null) throw refused(`${given} does not exist.`, 'Enter the full path of a folder or file.')
   const isOneFile = kind.isFile()
   if (isOneFile && !composeLike.test(given))
-    throw refused(`${basename(given)} is no Compose file.`, 'Choose a file that ends with .yml or .yaml.')
+    throw refused(`${basename(given)} is not a Compose file.`, 'Choose a file that ends with .yml or .yaml.')
   const folder = await realpath(isOneFile ? dirname(given) : given)
   const reader = new Reader(folder, root === undefined ? folder : await realpath(root), index, signal)
   const compose = isOneFile
@@ -77,20 +77,26 @@ export async function readStackFolder(
     }
   }
   const source = { files: reader.files(), compose, env: {}, profiles: [] }
-  // A clone is gone in a moment.
+  // A clone is temporary, so its path is not recorded.
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
 
-/** Where a main file of that name may have an override. */
 const overridesOf = (main: string): string[] =>
   /^(docker-)?compose\.ya?ml$/.test(main)
     ? ['.override.yaml', '.override.yml'].map((end) => main.replace(/\.ya?ml$/, end))
     : []
 
-/** The first of the usual names, with its override where there is one; else the only YAML file. @param root of a clone */
+/**
+ * Returns the first standard file name and its override file, or else the only YAML file.
+ * @param root the root of the clone, or null for a local folder
+ */
 async function composeFilesIn(folder: string, root: string | null): Promise<string[]> {
   const names = await readdir(folder).catch((cause: unknown) => {
-    throw refused(`The folder ${folder} cannot be read.`, 'Choose one that you may read.', cause)
+    throw refused(
+      `The folder ${folder} cannot be read.`,
+      'Check its permissions, or choose another folder.',
+      cause,
+    )
   })
   const main = composeNames.find((name) => names.includes(name))
   if (main !== undefined) {
@@ -103,12 +109,12 @@ async function composeFilesIn(folder: string, root: string | null): Promise<stri
   throw refused(
     yaml.length === 0
       ? `There is no Compose file in ${folder}.`
-      : `Which file of ${folder} is meant? There are ${yaml.length}: ${yaml.slice(0, 5).join(', ')}.`,
-    'Enter the path of the file itself.',
+      : `${folder} contains ${yaml.length} YAML files: ${yaml.slice(0, 5).join(', ')}.`,
+    'Enter the path of the Compose file.',
   )
 }
 
-/** With the Compose files of the whole repository, to choose from: `details.choices`. */
+/** `details.choices` lists Compose files from the whole repository for the user to choose from. */
 async function notInClone(below: string, root: string): Promise<AppError> {
   const all = await readdir(root, { recursive: true, withFileTypes: true })
   const yaml = all
@@ -124,10 +130,10 @@ async function notInClone(below: string, root: string): Promise<AppError> {
   const where = below === '' ? 'at the root of the repository' : `in ${below} of the repository`
   if (choices.length === 0)
     return refused(
-      `There is no Compose file ${where}, nor in its other folders.`,
+      `There is no Compose file ${where} or in any other folder.`,
       'Check the branch and the path.',
     )
-  const message = `Which Compose file is meant? There is no single one ${where}, but: ${choices.join(', ')}.`
+  const message = `There is no default Compose file ${where}. Choose one of: ${choices.join(', ')}.`
   return new AppError('input.invalid', message, {
     hint: 'Enter its path in the repository.',
     field: 'path',
@@ -135,7 +141,7 @@ async function notInClone(below: string, root: string): Promise<AppError> {
   })
 }
 
-/** Owns what was read so far, and the limits of it. */
+/** Collects files and enforces the size limits. */
 class Reader {
   readonly #folder: string
   readonly #root: string
@@ -163,12 +169,16 @@ class Reader {
   async need(path: string): Promise<void> {
     await this.may(path, 'compose')
     if (!this.#files.has(path))
-      throw refused(`${path} in ${this.#folder} cannot be read.`, 'Choose a file that you may read.')
+      throw refused(
+        `${path} in ${this.#folder} cannot be read.`,
+        'Check its permissions, or choose another file.',
+      )
   }
 
   /**
-   * What is not there is left out, and so is what leads out of the folder: loading says where it is missed. `compose`: loading
-   * could not tell all that is missed with it, so that is refused. `mount`: may be a folder, and is left out where large.
+   * Skips files that are missing or outside the root, which the Compose loader reports later. A `compose` file
+   * outside the root is an error, because the loader could not report everything that depends on it.
+   * A `mount` may be a folder, and is skipped if it is large.
    */
   async may(path: string, as: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()
@@ -178,8 +188,8 @@ class Reader {
     if (!isInsideFolder(this.#root, full)) {
       if (as !== 'compose') return
       throw refused(
-        `${path} leads out of ${this.#root}.`,
-        'Only files of the folder itself are read: put a copy there, and change the path where it is named.',
+        `${path} points outside ${this.#root}.`,
+        'Only files inside the folder are read. Copy the file there and update the path that refers to it.',
       )
     }
     const kind = await stat(full)
@@ -213,13 +223,13 @@ class Reader {
 
   async #read(path: string, full: string): Promise<void> {
     const file = await open(full, 'r').catch((cause: unknown) => {
-      throw refused(`${path} in ${this.#folder} cannot be read.`, 'Choose files that you may read.', cause)
+      throw refused(`${path} in ${this.#folder} cannot be read.`, 'Check its permissions.', cause)
     })
     try {
       const bytes = await file.readFile()
       this.#bytes += bytes.length
       if (this.#bytes > mostBytes)
-        throw refused(`The files hold more than ${preciseBytes(mostBytes)}.`, tooMuchHint)
+        throw refused(`The files total more than ${preciseBytes(mostBytes)}.`, tooMuchHint)
       if (this.#files.size >= mostFiles) throw refused(`There are more than ${mostFiles} files.`, tooMuchHint)
       this.#files.set(path, stackFileOf(path, bytes))
     } finally {
@@ -228,7 +238,7 @@ class Reader {
   }
 }
 
-/** As text where it is UTF-8, or a stack file in UTF-16; else in base64. */
+/** UTF-8 files and UTF-16 stack files become text. Anything else is encoded as base64. */
 export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
   const utf16 = yamlInUtf16(path, bytes)
   if (utf16 !== null) return { path, text: utf16, encoding: 'utf8' }
@@ -240,7 +250,7 @@ export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
     : { path, text: buffer.toString('base64'), encoding: 'base64' }
 }
 
-/** `../x` stays as it is: whether it leads out is seen from where it ends. */
+/** Keeps a leading `..`, because escapes are checked later on the resolved path. */
 function beside(below: string, path: string): string {
   const parts = below === '' ? [] : below.split('/')
   for (const part of path.split('/')) {
@@ -251,6 +261,6 @@ function beside(below: string, path: string): string {
   return parts.join('/')
 }
 
-const tooMuchHint = 'Choose a folder that holds one stack only, or a single Compose file.'
+const tooMuchHint = 'Choose a folder that contains only one stack, or a single Compose file.'
 const refused = (message: string, hint: string, cause?: unknown): AppError =>
   new AppError('input.invalid', message, { hint, field: 'path', cause })

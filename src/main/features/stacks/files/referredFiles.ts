@@ -1,17 +1,17 @@
-// Which files beside a Compose file it refers to, by their paths as written: what an import has to bring along.
+// Finds the files that a Compose file references, so that an import can include them.
 import { parseDocument } from 'yaml'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 
 export interface Referred {
   /** Files that loading needs or may need: env_file, configs, secrets, label files, files of `extends`. */
   readonly files: readonly string[]
-  /** More Compose files: `include` and `extends`. They refer to others in turn. */
+  /** Compose files from `include` and `extends`, which may reference further files. */
   readonly compose: readonly string[]
   /** Relative sources of bind mounts; files or folders that may become configs. */
   readonly mounts: readonly string[]
 }
 
-/** Paths with variables in them cannot be known and are left out, as is what is absolute. Never throws. */
+/** Returns paths as written. Skips absolute paths and paths that contain variables. Never throws. */
 export function referredFiles(text: string): Referred {
   const files = new Set<string>()
   const compose = new Set<string>()
@@ -50,7 +50,7 @@ export function referredFiles(text: string): Referred {
   return { files: [...files], compose: [...compose], mounts: [...mounts] }
 }
 
-/** A Compose file as plain data, aliases and merge keys spelled out; empty where it is no mapping. Never throws. */
+/** Expands aliases and merge keys. Returns an empty object if the file is not a mapping. Never throws. */
 export function topOf(text: string): Record<string, unknown> {
   try {
     const document = parseDocument(text, { merge: true, logLevel: 'silent', uniqueKeys: false })

@@ -1,4 +1,3 @@
-// Importing stack files: what is brought along, what is refused, and that a clone leaves nothing behind.
 import { execFileSync } from 'node:child_process'
 import {
   chmodSync,
@@ -19,7 +18,7 @@ import { isWindows } from '../../../../testing/platform/platformFixture.ts'
 import { commitIn, newestCommit, newestCommits, refsOf, withClone } from '../../../core/git/cloneGit.ts'
 import { readStackFolder } from './readStackFolder.ts'
 
-/** Others clone at the same time: what they leave there is not ours. */
+/** A private temporary folder, because other test files clone at the same time. */
 const temporary = mkdtempSync(join(tmpdir(), 'stack-files-'))
 beforeEach(() => void vi.stubEnv('TMPDIR', temporary))
 afterAll(() => {
@@ -68,8 +67,8 @@ secrets:
 const paths = (source: { files: readonly { path: string }[] }): string[] =>
   source.files.map(({ path }) => path).sort()
 
-describe('a folder', () => {
-  it('brings the Compose files, what they name, and nothing else', async () => {
+describe('importing a folder', () => {
+  it('reads only the Compose files and the files they reference', async () => {
     const source = await readStackFolder(folderWith(shop), signal)
     expect(source.compose).toEqual(['docker-compose.yml', 'docker-compose.override.yml'])
     expect(paths(source)).toEqual([
@@ -90,22 +89,22 @@ describe('a folder', () => {
     })
   })
 
-  it('that a service mounts itself brings what lies in it, once and without its history', async () => {
+  it('reads a stack folder that is itself mounted, without duplicates or .git', async () => {
     const text = 'services: {web: {image: nginx, volumes: [".:/srv:ro"]}}\n'
     const files = { 'compose.yaml': text, 'index.html': 'hello', '.git/HEAD': 'x' }
     expect(paths(await readStackFolder(folderWith(files), signal))).toEqual(['compose.yaml', 'index.html'])
   })
 
-  it('may be one file of several, under any name that ends like YAML', async () => {
+  it('accepts the path of any YAML file, and does not guess between several', async () => {
     const folder = folderWith({ 'one.yml': 'services: {}', 'two.yaml': 'services: {}' })
     expect(await readStackFolder(join(folder, 'two.yaml'), signal)).toMatchObject({ compose: ['two.yaml'] })
-    await expect(readStackFolder(folder, signal)).rejects.toThrow('There are 2: one.yml, two.yaml.')
+    await expect(readStackFolder(folder, signal)).rejects.toThrow('contains 2 YAML files: one.yml, two.yaml.')
   })
 
   it.each([
-    ['a file that is no YAML', { id_rsa: 'x' }, 'id_rsa', 'id_rsa is no Compose file.'],
+    ['a file that is not YAML', { id_rsa: 'x' }, 'id_rsa', 'id_rsa is not a Compose file.'],
     ['a folder without a Compose file', { 'a.txt': 'x' }, '', 'There is no Compose file in'],
-    ['what is not there', {}, 'gone', 'There is no'],
+    ['a missing path', {}, 'gone', 'does not exist'],
   ])('refuses %s', async (_, files, path, words) => {
     await expect(readStackFolder(join(folderWith(files), path), signal)).rejects.toMatchObject({
       code: 'input.invalid',
@@ -113,7 +112,7 @@ describe('a folder', () => {
     })
   })
 
-  it('follows no path and no link that leads out of it', async () => {
+  it('does not follow paths or symbolic links out of the folder', async () => {
     const folder = folderWith({
       'in/compose.yaml': `services: { web: { image: x, env_file: ../.env } }
 secrets: { s: { file: ./link } }
@@ -136,15 +135,15 @@ secrets: { s: { file: ./link } }
 
   it.each([
     ['a Compose file', 'compose.yaml', {}],
-    ['one that it includes', 'more.yml', { 'compose.yaml': 'include: [more.yml]\n' }],
+    ['an included file', 'more.yml', { 'compose.yaml': 'include: [more.yml]\n' }],
     ['its .env', '.env', { 'compose.yaml': 'services: {}\n' }],
-  ])('refuses %s that is a link to another place', async (_, name, files) => {
+  ])('rejects %s that links outside the folder', async (_, name, files) => {
     const folder = folderWith(files)
     symlinkSync('/etc/hostname', join(folder, name))
-    await expect(readStackFolder(folder, signal)).rejects.toThrow(`${name} leads out of`)
+    await expect(readStackFolder(folder, signal)).rejects.toThrow(`${name} points outside`)
   })
 
-  it('refuses what is huge', async () => {
+  it('rejects an oversized file', async () => {
     const folder = folderWith({
       'compose.yaml': 'configs: {c: {file: ./c}}\n',
       c: Buffer.alloc(6 * 1024 * 1024),
@@ -153,7 +152,7 @@ secrets: { s: { file: ./link } }
   })
 })
 
-describe('a Git repository', () => {
+describe('importing a Git repository', () => {
   const git = (folder: string, ...words: string[]): string =>
     execFileSync(
       'git',
@@ -172,7 +171,7 @@ describe('a Git repository', () => {
   const read = (url: string, ref = '', path = '') =>
     withClone({ url, ref, path }, { env }, signal, (at, root) => readStackFolder(at, signal, root))
 
-  it('is cloned, read and removed; a branch, a tag, a commit and a folder may be named', async () => {
+  it('reads a branch, tag, commit or subfolder, and removes the clone', async () => {
     const before = clones()
     const folder = repository()
     const commit = git(folder, 'rev-parse', 'HEAD')
@@ -189,7 +188,7 @@ describe('a Git repository', () => {
     expect(clones()).toEqual(before)
   })
 
-  it('may be a folder without Git: the same files are the same commit', async () => {
+  it('gives a folder without Git the same commit while its files are unchanged', async () => {
     const folder = folderWith({ 'compose.yaml': 'services: {a: {image: x}}\n', 'node_modules/big.js': '' })
     const look = () =>
       withClone({ url: folder, ref: '', path: '' }, { env }, signal, async (at, root) => ({
@@ -205,7 +204,7 @@ describe('a Git repository', () => {
     await expect(newestCommit({ url: folder, ref: '' }, { env }, signal)).rejects.toThrow('without Git')
   })
 
-  it('tells its newest commit without a clone: of the default branch, a branch, or an annotated tag', async () => {
+  it('finds the head of the default branch, a branch or an annotated tag without cloning', async () => {
     const folder = repository()
     const first = git(folder, 'rev-parse', 'HEAD')
     git(folder, 'tag', '-a', 'v1', '-m', 'one')
@@ -227,7 +226,7 @@ describe('a Git repository', () => {
     })
   })
 
-  it('is read with the login that is kept for its server', async () => {
+  it('uses the credentials stored for the Git server', async () => {
     const commit = 'a'.repeat(40)
     const server = createServer(({ headers, url }, response) => {
       const isKnown = headers.authorization === `Basic ${Buffer.from('mia:token').toString('base64')}`
@@ -249,7 +248,7 @@ describe('a Git repository', () => {
   })
 
   describe.skipIf(isWindows)('over SSH', () => {
-    /** git's configuration names an ssh that does what `script` says. */
+    /** Creates a home folder whose Git configuration runs `script` as ssh. */
     const home = (script: string): string => {
       const folder = folderWith({ ssh: `#!/bin/sh\n${script}\n` })
       chmodSync(join(folder, 'ssh'), 0o755)
@@ -262,7 +261,7 @@ describe('a Git repository', () => {
     const newest = (HOME: string, path = '/shop.git'): Promise<string> =>
       newestCommit({ url: `git@git.lab:${path}`, ref: '' }, { env: { ...env, HOME } }, signal)
 
-    it('takes the command that git is set to use, which asks nothing', async () => {
+    it('runs the configured SSH command in batch mode', async () => {
       const folder = repository()
       const asked = join(folder, 'asked')
       const ssh = home(`echo "$*" > ${asked}\nfor last; do :; done\neval "$last"`)
@@ -287,7 +286,7 @@ describe('a Git repository', () => {
         'ssh-add',
       ],
       ['remote: ERROR: No such project.\nremote:', 'No such project', 'may read the repository'],
-    ])('says what ssh says, and what helps: %s', async (said, message, hint) => {
+    ])('reports the SSH error with a hint: %s', async (said, message, hint) => {
       const refused = newest(home(`cat >&2 <<'END'\n${said}\nEND\nexit 255`))
       await expect(refused).rejects.toMatchObject({
         message: `git@git.lab:/shop.git could not be read: ${message}.`,
@@ -296,7 +295,7 @@ describe('a Git repository', () => {
     })
   })
 
-  it('leaves nothing where it fails, and says why without the password in its address', async () => {
+  it('cleans up after a failure, and keeps the URL’s password out of the error', async () => {
     const before = clones()
     await expect(read('/nowhere/at/all')).rejects.toMatchObject({
       code: 'git.failed',
@@ -325,17 +324,17 @@ describe('a Git repository', () => {
     await expect(read(url)).rejects.toMatchObject({ code: 'git.failed', field: 'url' })
   })
 
-  it('refuses a branch that is an option', async () => {
+  it('rejects a branch name that looks like a command-line option', async () => {
     await expect(read('/x', '--upload-pack=x')).rejects.toMatchObject({ code: 'git.failed', field: 'ref' })
   })
 
-  it('says so where there is no git', async () => {
+  it('reports that Git is not installed', async () => {
     await expect(
       withClone({ url: '/x', ref: '', path: '' }, { env: { PATH: '/nowhere' } }, signal, async () => null),
     ).rejects.toMatchObject({ code: 'git.missing' })
   })
 
-  it('without a Compose file at its root names those that it has', async () => {
+  it('lists the Compose files if the root has no default file', async () => {
     const folder = folderWith({
       'deploy/compose.yml': 'services: {a: {image: x}}\n',
       'deploy/values.yml': 'image: x\n',
@@ -347,12 +346,12 @@ describe('a Git repository', () => {
     git(folder, 'commit', '-qm', 'one')
     const choices = ['compose.test.yaml', 'other.yaml', 'deploy/compose.yml']
     await expect(read(folder)).rejects.toMatchObject({
-      message: `Which Compose file is meant? There is no single one at the root of the repository, but: ${choices.join(', ')}.`,
+      message: `There is no default Compose file at the root of the repository. Choose one of: ${choices.join(', ')}.`,
       details: { choices },
     })
   })
 
-  it('a link in the repository leads nowhere', async () => {
+  it('does not follow a symbolic link out of the repository', async () => {
     const folder = folderWith({ 'compose.yaml': 'secrets: {s: {file: link}}\n' })
     symlinkSync('/etc/passwd', join(folder, 'link'))
     git(folder, 'init', '-q')

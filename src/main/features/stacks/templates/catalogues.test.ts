@@ -1,4 +1,4 @@
-// Catalogues of others, from small repositories made by hand: their templates are filled in by their forms' rules.
+// Third-party catalog formats, tested with small local repositories.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -31,7 +31,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** Commits these files. @returns the address of their repository */
+/** Commits the files and returns the repository's path. */
 function repository(name: string, files: Readonly<Record<string, string>>): string {
   const path = join(folder, name)
   const git = (...words: string[]) => execFileSync('git', ['-C', path, ...words])
@@ -97,8 +97,8 @@ content = "password=\${db_password}"
   'blueprints/notes/meta.json': '{"name":"Notes","version":"1.2","description":"Notes.","tags":["office"]}',
 }
 
-it('takes over templates in the form of Dokploy, and says why one cannot be used', async () => {
-  // What a link shows is not part of the repository.
+it('imports Dokploy templates and explains why one was skipped', async () => {
+  // Templates behind a symbolic link must be ignored.
   mkdirSync(join(folder, 'dokploy'))
   symlinkSync('blueprints', join(folder, 'dokploy', 'again'))
   const url = repository('dokploy', { ...notes, 'blueprints/broken/template.toml': 'x = [' })
@@ -145,7 +145,7 @@ it('takes over templates in the form of Dokploy, and says why one cannot be used
   expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
 })
 
-it('keeps the folders of a Dokploy template on the chosen node, and takes what only Dokploy and Compose allow', async () => {
+it('pins a Dokploy template’s folders to the chosen node, and accepts Dokploy- and Compose-only syntax', async () => {
   const url = repository('loose', {
     'db/docker-compose.yml': `services:
   db:
@@ -190,7 +190,7 @@ content = "echo \\$HOME"
 const environmentOf = (source: StackSource) =>
   Object.values(loadStack(source).file?.services ?? {})[0]?.environment
 
-it('gives a service what was typed into a Dokploy or Portainer form', async () => {
+it('passes Dokploy and Portainer form values to the service unchanged', async () => {
   const dokploy = repository('typed', {
     'app/docker-compose.yml': `services:
   app:
@@ -233,7 +233,7 @@ env = ["EMAIL=\${email}", "PASSWORD=\${admin_password}", "A=\${password}", "B=\$
   }
 })
 
-it('takes over containers in the form of Portainer, and stacks whose files are in a repository', async () => {
+it('imports Portainer container and stack templates', async () => {
   const stacks = repository('stacks', { 'wiki/stack.yml': 'services: { wiki: { image: "wiki:$TAG" } }\n' })
   const entry = { type: 3, title: 'Wiki', description: 'A wiki.', categories: ['Office'] }
   const url = repository('portainer', {
@@ -284,15 +284,15 @@ it('takes over containers in the form of Portainer, and stacks whose files are i
   expect(git).toMatchObject({ url: stacks, path: 'wiki/stack.yml' })
 })
 
-it('does not let a catalogue from elsewhere name folders of this machine', () => {
+it('does not let a remote catalog reference local folders', () => {
   const entry = { type: 3, title: 'Wiki', repository: { url: '/srv/stacks', stackfile: 'a.yml' } }
   const json = JSON.stringify({ version: '3', templates: [entry] })
   const read = () => Promise.reject(new Error('It was read.'))
   const [wiki] = portainerEntries(json, 'https://git.example.com/shelf.git', read)
-  expect(() => wiki?.template()).toThrow('a folder of this machine')
+  expect(() => wiki?.template()).toThrow('a local folder')
 })
 
-it('reads a catalogue again when it has a new commit, and forgets it when it is removed', async () => {
+it('reloads a catalog after a new commit, and can remove it', async () => {
   const url = repository('growing', notes)
   await add(url)
   repository('growing', { 'blueprints/notes/meta.json': '{"name":"Better notes"}' })
@@ -302,7 +302,7 @@ it('reads a catalogue again when it has a new commit, and forgets it when it is 
   expect(await listed(url)).toEqual([])
 })
 
-it('offers a stack the newer version of its template, with its passwords and what was changed by hand', async () => {
+it('offers a newer template version, keeping passwords and manual edits', async () => {
   const url = repository('moving', notes)
   await add(url)
   const made = await make(url, 'notes', { port: 20_080 })

@@ -1,5 +1,5 @@
-// Catalogues that were added by their Git address. Each is cloned once; of the clone only the files of its templates are kept,
-// one JSON file a catalogue, and read again when the repository has something newer.
+// Template catalogs that were added by Git URL. The template files of each catalog are cached in one JSON file,
+// which is refreshed when the repository has a new commit.
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
@@ -20,7 +20,7 @@ import { digestOf, type Template } from './template.ts'
 const keptCatalogue = catalogueSource.extend({
   commit: z.string(),
   readAt: z.string(),
-  /** Their texts, by their paths in the repository. */
+  /** File contents by path in the repository. */
   files: z.record(z.string(), z.string()),
 })
 type KeptCatalogue = z.infer<typeof keptCatalogue>
@@ -44,10 +44,10 @@ interface Parts {
 export class Catalogues {
   readonly #parts: Parts
   readonly #folder: string
-  /** By file, as long as that is the same. */
+  /** By file path. An entry is valid until the file's modification time changes. */
   readonly #read = new Map<string, { readonly changedAt: number; readonly read: Promise<Read | null> }>()
   readonly #failures = new Map<string, string>()
-  /** When each was tried last in the background. */
+  /** The time of the last background refresh attempt, by URL. */
   readonly #triedAt = new Map<string, number>()
 
   constructor(parts: Parts) {
@@ -55,7 +55,7 @@ export class Catalogues {
     this.#folder = join(parts.dataDir, 'catalogues')
   }
 
-  /** By address. */
+  /** Sorted by URL. */
   async all(): Promise<readonly Read[]> {
     const names = await readdir(this.#folder).catch(() => [])
     const found = await Promise.all(
@@ -66,16 +66,16 @@ export class Catalogues {
       .toSorted((a, b) => a.catalogue.url.localeCompare(b.catalogue.url))
   }
 
-  /** Clones it. Errors: `git.*`, `input.invalid` at `url` or `path` where it has no templates. */
+  /** Errors: `git.*`, or `input.invalid` for `url` or `path` if there are no templates. */
   async add(given: CatalogueSource, signal: AbortSignal): Promise<Catalogue> {
-    // A login in the address is for this time only.
+    // Credentials in the URL are used once and never stored.
     const source = { ...given, url: given.url.replace(/^(https?:\/\/)[^/@]*@/i, '$1') }
     const { files, commit } = await filesOf(given, this.#parts.git, signal)
     const kept: KeptCatalogue = { ...source, commit, files, readAt: new Date().toISOString() }
     const { catalogue, templates } = await readCatalogue(kept, this.#readStack)
     const [first] = catalogue.leftOut
     if (templates.length === 0)
-      throw new AppError('input.invalid', `${shown(source.url)} has no template that can be used.`, {
+      throw new AppError('input.invalid', `${shown(source.url)} has no usable templates.`, {
         field: 'url',
         hint: first === undefined ? 'Check the address and the path.' : `${first.id}: ${first.reason}`,
       })
@@ -86,7 +86,7 @@ export class Catalogues {
   async #keep(kept: KeptCatalogue): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     const path = this.#pathOf(kept.url)
-    // Both programs may read it meanwhile.
+    // Write atomically, because the desktop app and the server may both read this file.
     await writeFile(`${path}.new`, JSON.stringify(kept), { mode: 0o600 })
     await rename(`${path}.new`, path)
     this.#failures.delete(kept.url)
@@ -96,7 +96,7 @@ export class Catalogues {
     await rm(this.#pathOf(url), { force: true })
   }
 
-  /** Reads it again where its repository has a newer commit. Errors: as `add`. */
+  /** Reloads the catalog if its repository has a new commit. Throws the same errors as `add`. */
   async refresh(url: string, signal: AbortSignal): Promise<void> {
     const kept = await this.#kept(this.#pathOf(url))
     if (kept === null) return
@@ -104,7 +104,7 @@ export class Catalogues {
       const isSame = await newestCommit(kept, this.#parts.git, signal).then(
         (commit) => commit === kept.commit,
         (error: unknown) => {
-          // A folder without Git has no commits to ask for.
+          // A plain folder has no commit to compare, so always reload it.
           if (isLocalRepository(url)) return false
           throw error
         },
@@ -117,7 +117,7 @@ export class Catalogues {
     }
   }
 
-  /** In the background, those that were not looked up for a day. */
+  /** Starts a background refresh of catalogs that have not been checked for a day. */
   refreshOld(all: readonly Read[]): void {
     const now = Date.now()
     for (const { catalogue } of all) {
@@ -126,7 +126,7 @@ export class Catalogues {
       if (now - (this.#triedAt.get(url) ?? 0) < retryAfterMs) continue
       this.#triedAt.set(url, now)
       this.refresh(url, AbortSignal.timeout(retryAfterMs)).catch((error: unknown) => {
-        this.#parts.log('warn', 'A catalogue of templates could not be read again', {
+        this.#parts.log('warn', 'Could not refresh a template catalog', {
           url: shown(url),
           error,
         })
@@ -160,7 +160,7 @@ export class Catalogues {
     const read = this.#kept(path)
       .then((kept) => (kept === null ? null : readCatalogue(kept, this.#readStack)))
       .catch((error: unknown) => {
-        this.#parts.log('warn', 'A kept catalogue of templates could not be read', { path, error })
+        this.#parts.log('warn', 'Could not read a cached template catalog', { path, error })
         return null
       })
     this.#read.set(path, { changedAt, read })
@@ -168,7 +168,7 @@ export class Catalogues {
   }
 }
 
-/** The files of a catalogue, whichever form it has. */
+/** Supports both the Portainer and the Dokploy format. */
 async function filesOf(
   { url, ref, path }: CatalogueSource,
   git: GitDeps,
@@ -176,7 +176,7 @@ async function filesOf(
 ): Promise<Pick<KeptCatalogue, 'files' | 'commit'>> {
   return withClone({ url, ref, path }, git, signal, async (at, root, _git, { textLinks }) => {
     const isFile = (await stat(at)).isFile()
-    // A link may lead out of the clone: only files themselves are read.
+    // Read only regular files, because a symbolic link may point outside the clone.
     const found = isFile ? [] : await readdir(at, { recursive: true, withFileTypes: true })
     const wanted = isFile
       ? ['']
@@ -194,16 +194,20 @@ async function filesOf(
       const { size } = await stat(whole)
       bytes += size
       if (size > mostFileBytes || bytes > mostBytes)
-        throw new AppError('input.invalid', 'Its templates hold too much: 64 MiB are read at most.', {
-          field: 'path',
-        })
-      // As Windows saves them: a script would not run in a container.
+        throw new AppError(
+          'input.invalid',
+          'The templates are too large. The limit is 8 MiB per file and 64 MiB in total.',
+          {
+            field: 'path',
+          },
+        )
+      // Normalize files saved on Windows, or their scripts would not run in a container.
       files[name === '' ? basename(at) : name] = decodeTextFile(await readFile(whole))
     }
     if (wanted.length === 0)
       throw new AppError('input.invalid', `There are no templates in ${shown(url)}.`, {
         field: 'url',
-        hint: 'A catalogue has a templates.json, as for Portainer, or a folder with docker-compose.yml and template.toml for each program, as for Dokploy.',
+        hint: 'A catalog needs a templates.json (Portainer format), or one folder per app with docker-compose.yml and template.toml (Dokploy format).',
       })
     return { files, commit: (await commitIn(root, git, signal)).commit }
   })
@@ -214,7 +218,7 @@ const isTemplateFile = (path: string): boolean =>
   (/^templates(?:-2\.0)?\.json$/.test(path) ||
     /\/(?:template\.toml|meta\.json|docker-compose\.ya?ml)$/.test(path))
 
-/** A bad entry is left out with its reason, and spoils no other. */
+/** Skips invalid entries and records the reason for each. */
 async function readCatalogue(
   { url, ref, path, readAt, files }: KeptCatalogue,
   readStack: ReadStack,
@@ -222,7 +226,7 @@ async function readCatalogue(
   const templates: Template[] = []
   const leftOut: { id: string; reason: string }[] = []
   const take = async (id: string, read: () => Template): Promise<void> => {
-    // There may be hundreds, and others wait for this thread.
+    // Yield to the event loop, because there may be hundreds of templates.
     await setImmediate()
     try {
       templates.push(read())
@@ -243,7 +247,7 @@ async function readCatalogue(
     } else if (name.endsWith('.json') && !name.endsWith('meta.json')) {
       try {
         for (const { id, template } of portainerEntries(toml, url, readStack))
-          // A repository may list the same in two versions of the form.
+          // A repository may list the same template in two versions of the format.
           if (!templates.some(({ entry }) => entry.id === id)) await take(id, template)
       } catch (error) {
         leftOut.push({ id: name, reason: reasonOf(error) })

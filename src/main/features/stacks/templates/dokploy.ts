@@ -1,5 +1,5 @@
-// Templates in Dokploy's form: a folder each, with a compose file for one machine and `template.toml`, which names variables,
-// domains, the environment and files.
+// Reads Dokploy templates. Each is a folder with a single-host Compose file and a `template.toml` that defines
+// variables, domains, environment values and files.
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml'
 import { z } from 'zod'
 import type { StackFile } from '../../../../shared/model/stack.ts'
@@ -13,7 +13,6 @@ import { generate } from './generate.ts'
 import { lenientToml } from './lenientToml.ts'
 import { digestOf, toldBy, type Made, type Template, type Wish } from './template.ts'
 
-/** The files of its folder; `meta` may be missing. */
 export interface DokployFolder {
   readonly id: string
   readonly compose: string
@@ -54,7 +53,7 @@ const metaFile = z.object({
   tags: z.array(z.string()).optional(),
 })
 
-/** As in a file of variables: quotes around the whole value are not part of it. */
+/** Strips quotes around the value, as in an env file. */
 function assignment(line: string): [string, string] {
   const at = line.indexOf('=')
   return at === -1
@@ -65,14 +64,14 @@ function assignment(line: string): [string, string] {
 const inFiles = (path: string): string => path.replace(/^(?:\.?\/)+/, '')
 const asksDomain = (text: string): boolean => text.includes('${domain}')
 
-/** Throws an Error that says what is wrong with it. */
+/** Throws a descriptive Error if the template is invalid. */
 export function dokployTemplate(folder: DokployFolder, catalogue: string): Template {
   const { id } = folder
   const { variables, config: given } = template.parse(lenientToml(folder.toml))
   const { domains, env, mounts } = given ?? config.parse({})
   const meta = metaFile.parse(JSON.parse(folder.meta ?? '{}'))
   const { place, creates } = toldBy(folder.compose, (source) => {
-    // A folder beside the compose file becomes a volume, unless the template's own files fill it.
+    // A relative bind mount becomes a volume, unless the template provides files for it.
     const path = /^\.{1,2}\/(?:files\/?)?(.*?)\/?$/.exec(source)?.[1]
     const isGiven = ({ filePath = '' }) => `${inFiles(filePath)}/`.startsWith(`${path}/`)
     return path !== undefined && !mounts.some(isGiven)
@@ -81,14 +80,14 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
     serviceName === undefined || port === undefined ? [] : [{ service: serviceName, port, ...rest }],
   )
   const [first] = routes
-  // The variable whose domain is asked as the domain of the program; others are asked by themselves.
+  // The form's main domain field sets one of these variables. Each of the others gets its own field.
   const hosts = Object.keys(variables).filter((name) => asksDomain(variables[name] ?? ''))
   const main = hosts.find((name) => first?.host.includes(`\${${name}}`)) ?? hosts[0]
   const others = first === undefined ? [] : hosts.filter((name) => name !== main)
   const fields = [
     ...others.map((name) => domainField(name)),
     ...Object.entries(variables).flatMap(([name, text]) => fieldOf(name, text) ?? []),
-    // Left empty, and the compose file refuses to go without it.
+    // Variables that the template leaves empty but the Compose file requires.
     ...env
       .filter(
         ([name, text]) =>
@@ -163,7 +162,7 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
           const variable = name === 'domain' ? undefined : values.get(name)
           return variable ?? generate(name, context) ?? envSoFar?.get(name) ?? whole
         })
-        // Some name the container's port behind the domain; the published one stands there already.
+        // Some templates append the container port to the domain, but `host` already includes the published port.
         const [before = '', ...after] = domain === '' ? next.split(host) : [next]
         return [before, ...after.map((each) => each.replace(/^:\d+/, ''))].join(host)
       }
@@ -171,7 +170,7 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
       for (const [name, text] of env.filter(([each]) => /^[A-Za-z_]\w*$/.test(each)))
         environment.set(
           name,
-          // What is fixed in the template is its newest version's.
+          // Constants always come from the current template version, never from the last deploy.
           (text === '' ? answers.values[name] : undefined) ??
             (text.includes('${') ? earlier[name] : undefined) ??
             filled(withDefaults(text), environment),
@@ -196,7 +195,7 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
       const domainOf = (text: string): string => {
         const named = filled(text)
         if (named.endsWith(domain) || Object.values(answers.values).includes(named)) return named
-        // The template has an example in its place, such as app.yourdomain.com.
+        // The template uses a placeholder domain, such as app.yourdomain.com.
         return text === first?.host ? domain : `${named.split('.')[0]}.${domain}`
       }
       const made = Object.fromEntries(Object.keys(variables).map((name) => [name, resolve(name)]))
@@ -204,7 +203,7 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
         source: {
           files: [{ path: 'docker-compose.yml', text: compose, encoding: 'utf8' }, ...files],
           compose: ['docker-compose.yml'],
-          // The template's own values stay, so that a newer version of it generates no others.
+          // Store the generated values too, so that a template update reuses them.
           env: { ...made, ...Object.fromEntries(environment) },
           profiles: [],
         },
@@ -227,7 +226,7 @@ const withDefaults = (text: string): string => text.replaceAll(/\$\{\w+:?-([^${}
 const quoteForEnvFile = (text: string): string =>
   /[\s#'"$]/.test(text) ? doubled(JSON.stringify(text)) : text
 
-/** As in `admin_domain`. */
+/** Turns `admin_domain` into `admin`. */
 const partOf = (name: string): string =>
   name
     .replaceAll(/_?(?:domain|host)$/gi, '')
@@ -241,14 +240,14 @@ const titled = (text: string): string => {
 const domainField = (name: string): TemplateField => ({
   name,
   label: titled(name),
-  description: `Empty: ${partOf(name)} beneath the domain above.`,
+  description: `If empty, uses the subdomain ${partOf(name)} of the domain above.`,
   of: 'domain',
   value: '',
   choices: [],
   required: false,
 })
 
-/** Asked is what its user has to know or to choose. Null: that is none. */
+/** Returns a form field if the user needs to know or choose the value, and null otherwise. */
 function fieldOf(name: string, text: string): TemplateField | null {
   const field = { name, label: titled(name), description: '', choices: [], required: true }
   const isInner = /db|database|postgres|mysql|maria|mongo|redis|jwt|key/i.test(name)
@@ -264,8 +263,8 @@ function fieldOf(name: string, text: string): TemplateField | null {
 }
 
 /**
- * `ports: [3000]` opens a random port to everybody in a swarm; in this form it only names the container's port. Files of mounts
- * are beside the compose file here, and the network of Dokploy's own proxy is left out.
+ * Removes entries such as `ports: [3000]`, which only declare a port in Dokploy but would publish a random port
+ * in Swarm. Also points mounts at `./files`, and removes Dokploy's proxy network.
  */
 function withoutRandomPorts(compose: string): string {
   const document = parseDocument(compose.replaceAll('../files/', './files/'))
@@ -280,7 +279,7 @@ function withoutRandomPorts(compose: string): string {
       if (ports.items.length === 0) service.delete('ports')
     }
     const volumes = service.get('volumes')
-    // Compose takes the same mount twice; a swarm does not.
+    // Compose accepts duplicate mounts, but Swarm does not.
     if (isSeq(volumes))
       volumes.items = volumes.items.filter(
         (item, index, all) =>

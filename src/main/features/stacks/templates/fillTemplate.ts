@@ -1,4 +1,5 @@
-// A template with a user's answers, as files that a swarm takes: volumes on the chosen node, its page at a domain or a port.
+// Turns a template and form values into stack files, with volumes pinned to the chosen node and the site
+// exposed on a domain or a port.
 import { isMap, isScalar, isSeq, parseDocument, Scalar, type Document } from 'yaml'
 import { noAddress, routeLabels, type Proxy } from '../../../core/proxy/proxy.ts'
 import { routerOf } from '../../../../shared/apps/appAddress.ts'
@@ -12,20 +13,20 @@ import { digestOf, type Site, type Template } from './template.ts'
 
 export interface Ground {
   readonly nodes: readonly SwarmNode[]
-  /** Of other stacks. */
+  /** Services of other stacks, whose ports are taken. */
   readonly services: readonly Pick<Service, 'ports'>[]
-  /** The Traefik of the swarm; null where there is none. */
+  /** Null if the swarm has no Traefik. */
   readonly proxy: Proxy | null
 }
 
 interface FillWish {
   readonly stack: string
   readonly answers: TemplateAnswers
-  /** Values of its last deploy, where it was made of this template before. */
+  /** Variables of the stack's last deploy, if this is a template update. */
   readonly earlier: Readonly<Record<string, string>>
 }
 
-/** Errors: `input.invalid` at `node`, `domain` or `port`; those of `template.make`. */
+/** Errors: `input.invalid` for `node`, `domain` or `port`, or any error from `template.render`. */
 export async function fillTemplate(
   template: Template,
   { stack, answers, earlier }: FillWish,
@@ -37,10 +38,14 @@ export async function fillTemplate(
   if (entry.place !== null && node === undefined)
     throw new AppError('input.invalid', 'Choose a node for the data.', { field: 'node' })
   if (answers.domain !== '' && proxy === null)
-    throw new AppError('input.invalid', `Nothing routes ${answers.domain}: this swarm has no Traefik.`, {
-      field: 'domain',
-      hint: 'Set up Traefik first, or leave the domain empty.',
-    })
+    throw new AppError(
+      'input.invalid',
+      `The domain ${answers.domain} needs Traefik, a reverse proxy that routes domains to services, but this swarm does not run it.`,
+      {
+        field: 'domain',
+        hint: 'Set up Traefik first, or leave the domain empty.',
+      },
+    )
   if (entry.site !== null && answers.domain === '' && answers.port === null)
     throw new AppError('input.invalid', `Without a domain, ${entry.name} needs a port.`, { field: 'port' })
   const taken = new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))
@@ -57,7 +62,7 @@ export async function fillTemplate(
   const adapted = adaptStack(made.source, stack, {}, made.source.env, [], [answers.node], managers).source
   const source = withSites(adapted, stack, made.sites, proxy)
   const told = entry.fields.filter(({ of }) => of !== 'password').map(({ name }) => name)
-  // Newer files of a repository are offered as its new commits.
+  // A stack from a repository is updated through its commits, so it needs no template origin.
   if (source.git !== undefined) return source
   return {
     ...source,
@@ -77,7 +82,7 @@ export async function fillTemplate(
   }
 }
 
-/** The services that answer, with labels for Traefik and published ports. */
+/** Adds Traefik labels and published ports to the services that serve the sites. */
 function withSites(
   source: StackSource,
   stack: string,
@@ -104,7 +109,7 @@ function withSites(
 const routerName = (stack: string, { service }: Site, index: number): string =>
   `${stack}-${service}${index === 0 ? '' : `-${index + 1}`}`.toLowerCase().replaceAll(/[^a-z0-9-]+/g, '-')
 
-/** @param isOneOfMany a service with several routers has to say which port each leads to */
+/** @param hasMultipleRouters if true, each router must name its Traefik service to select a port */
 function route(
   document: Document,
   { service, port, path, domain }: Site,
@@ -121,7 +126,7 @@ function route(
   const at = ['services', service, 'deploy', 'labels']
   const present = document.getIn(at)
   for (const [key, value] of Object.entries(labels)) {
-    // A dollar sign would begin a variable.
+    // Escape dollar signs so that Compose does not interpolate them.
     const text = value.replaceAll('$', '$$$$')
     if (isSeq(present)) {
       const isSame = (item: unknown): boolean => isScalar(item) && String(item.value).startsWith(`${key}=`)

@@ -1,4 +1,4 @@
-// Values that templates ask to be made up, by the names that Dokploy gives them: `password:32`, `base64:64`, `uuid` …
+// Generates values for Dokploy-style helpers such as `password:32`, `base64:64` and `uuid`.
 import { createHmac, randomBytes, randomInt, randomUUID } from 'node:crypto'
 import { hashSync } from 'bcryptjs'
 
@@ -6,14 +6,13 @@ const letters = 'abcdefghijklmnopqrstuvwxyz0123456789'
 const year2030 = Date.UTC(2030, 0, 1) / 1000
 
 export interface Known {
-  /** For `domain`. */
   readonly domain: string
   readonly freePort: (from: number) => number
   /** Other values of the template, for `jwt:SECRET:PAYLOAD`. */
   readonly values: { get(name: string): string | undefined }
 }
 
-/** Null for what is no such name. */
+/** Returns null for an unknown helper. */
 export function generate(helper: string, { domain, freePort, values }: Known): string | null {
   const [name = '', first = '', second = ''] = helper.split(':')
   const length = (usual: number): number => Math.min(Number(first) || usual, 4096)
@@ -28,7 +27,7 @@ export function generate(helper: string, { domain, freePort, values }: Known): s
       return randomBytes(length(32)).toString('base64')
     case 'hash':
       return randomBytes(length(8)).toString('hex').slice(0, length(8))
-    // Swarmdeck's own: `htpasswd:USER:PASSWORD`, by the names of both values.
+    // A Swarmdeck extension: `htpasswd:USER:PASSWORD`, which takes two variable names.
     case 'htpasswd':
       return `${values.get(first) ?? first}:${hashSync(values.get(second) ?? second, 5)}\n`
     case 'uuid':
@@ -55,7 +54,7 @@ export function generate(helper: string, { domain, freePort, values }: Known): s
   }
 }
 
-/** @param payload JSON; what is none counts as empty */
+/** @param payload a JSON object; anything else counts as empty */
 function token(secret: string, payload: string): string {
   const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
   const usual = { iss: 'dokploy', iat: Math.floor(Date.now() / 1000), exp: year2030 }

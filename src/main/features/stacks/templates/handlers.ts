@@ -1,4 +1,3 @@
-// Answers what the page Templates asks.
 import type { Handlers } from '../../../../shared/contract/index.ts'
 import type { Catalogues } from './catalogues.ts'
 import { fillTemplate } from './fillTemplate.ts'

@@ -1,10 +1,9 @@
-// TOML as catalogues have it: they were checked with a parser that takes more than the specification allows.
+// Catalogs are validated with a parser that is looser than the TOML specification, so accept the same mistakes.
 import { parse, TomlError } from 'smol-toml'
 
-/** Backslashes that are mended in one file, at most. */
 const mostEscapes = 200
 
-/** An unknown escape stands for itself, and `mounts = []` may come before `[[config.mounts]]`. Throws where it is no TOML. */
+/** Treats unknown escapes as literal text, and allows `mounts = []` before `[[config.mounts]]`. Otherwise strict. */
 export function lenientToml(given: string): unknown {
   const lines = given
     .replaceAll(/^(\w+) *= *\[\] *$/gm, (line, key: string) =>

@@ -1,4 +1,4 @@
-// The newer version of the template that a stack was made of, with what was changed in the stack's files since.
+// Upgrades a stack to the current version of its template, keeping the user's edits.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,14 +9,14 @@ import { merged } from '../files/newestFiles.ts'
 import { fillTemplate, type Ground } from './fillTemplate.ts'
 import { digestOf, type Origin, type Template } from './template.ts'
 
-/** An older Swarmdeck has older templates: it offers none of them. */
+/** Also compares versions, so that an older Swarmdeck does not offer its templates as updates. */
 export const isNewer = ({ entry, digest }: Template, made: Origin): boolean =>
   digest !== made.digest && byName(entry.version, made.version) >= 0
 
 /**
- * Passwords stay, and so do variables. Where both changed a line of the compose file, the template's counts; another file that
- * was changed here stays as it is. Errors: as `fillTemplate`.
- * @param before what was deployed last @param earlier its variables
+ * Keeps passwords and variables. The Compose file is merged, and the template wins conflicts. Other edited files
+ * are kept unchanged. Throws the same errors as `fillTemplate`.
+ * @param before the source of the last deploy
  */
 export async function newestOfTemplate(
   template: Template,
@@ -47,7 +47,7 @@ export async function newestOfTemplate(
     return {
       ...before,
       files: [...next, ...added],
-      // Main knows the others.
+      // Unchanged variables are inherited in the main process.
       env: Object.fromEntries(Object.entries(made.env).filter(([name, value]) => earlier[name] !== value)),
       ...(made.template === undefined ? {} : { template: made.template }),
     }

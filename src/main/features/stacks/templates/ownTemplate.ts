@@ -1,5 +1,5 @@
-// The form of Swarmdeck's own templates: a compose file for one machine, with what the program needs and asks. Volumes are
-// placed, and the page gets its address, when the template is filled in.
+// The format of built-in templates: a single-host Compose file, its requirements and its form fields.
+// Placement and routing are added by `fillTemplate`.
 import type { z } from 'zod'
 import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/template.ts'
 import { generate } from './generate.ts'
@@ -8,15 +8,15 @@ import { digestOf, toldBy, type Made, type Origin, type Template, type Wish } fr
 export interface OwnTemplate {
   readonly id: string
   readonly name: string
-  /** Of the program. */
+  /** The version of the app. */
   readonly version: string
-  /** What it is for, in a few words. */
+  /** A short description. Like `asks`, it is hashed, so rewording it offers deployed stacks an update. */
   readonly sentence: string
   readonly category:
     'Files' | 'Websites' | 'Media' | 'Passwords' | 'Office' | 'Development' | 'Monitoring' | 'Network'
   readonly memory: string
   readonly storage?: string
-  /** The service that answers browsers, and its port in the container. `published`: without a domain, where it differs. */
+  /** The web service and its container port. `published` is the port to suggest without a domain, if different. */
   readonly site?: {
     readonly service: string
     readonly port: number
@@ -31,11 +31,12 @@ export interface OwnTemplate {
   /** Stacks that are open despite `firstVisit`, because of an answer or an older version of the template. */
   readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
   readonly asks?: ReadonlyArray<z.input<typeof templateField>>
-  /** Variables and secrets that are made up, other than passwords of 32 characters: see `generate`. */
+  /** Generators by variable or secret name; see `generateValue`. The default is a 32-character password. */
   readonly generated?: Readonly<Record<string, string>>
   /**
-   * Variables that are asked or generated stand in it as `$NAME`. `$SITE_URL`, `$SITE_HOST` and `$SITE_PROTOCOL`: where its
-   * page is reached. A secret whose file is not among `files` gets the answer of its name, else a generated password.
+   * Refers to form fields and generated values as `$NAME`, and to the site's address as `$SITE_URL`, `$SITE_HOST`
+   * and `$SITE_PROTOCOL`. A secret whose file is not in `files` gets the form value of the same name, or else a
+   * generated password.
    */
   readonly compose: string
   readonly files?: Readonly<Record<string, string>>

@@ -1,4 +1,4 @@
-// Swarmdeck's own templates with the answers that are proposed: the demo swarm would deploy each as it is.
+// Fills in each built-in template with its default values, and plans it against the demo swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { parse } from 'yaml'
 import { pinnedImages } from '../../../../shared/imageTags.ts'
@@ -44,7 +44,7 @@ const composeOf = ({ files }: StackSource): unknown => parse(files[0]?.text ?? '
 const servicesOf = (source: StackSource) => Object.values(loadStack(source).file?.services ?? {})
 
 it.each(ownTemplates.map(({ entry }) => [entry.name, entry] as const))(
-  '%s is planned without errors, with images from the table of tags',
+  '%s plans without errors and uses only pinned images',
   async (_, { id }) => {
     const source = await fill(id)
     const plan = await app.handlers.stacks.plan(
@@ -60,7 +60,7 @@ it.each(ownTemplates.map(({ entry }) => [entry.name, entry] as const))(
   },
 )
 
-it('keeps data on the chosen node, and passwords in secrets that no variable holds', async () => {
+it('pins data to the chosen node, and puts passwords in secrets instead of variables', async () => {
   const source = await fill('nextcloud', { values: { ADMIN_USER: 'boss', admin_password: 'typed' } })
   const placed = { deploy: { placement: { constraints: [`node.hostname == ${node}`] } } }
   expect(composeOf(source)).toMatchObject({ services: { nextcloud: placed, db: placed } })
@@ -77,7 +77,7 @@ it('keeps data on the chosen node, and passwords in secrets that no variable hol
   expect(JSON.stringify(source.template)).not.toContain('typed')
 })
 
-it('leads a domain to it through the Traefik that is there, without a port unless one is wanted', async () => {
+it('routes a domain through the existing Traefik without publishing a port', async () => {
   const source = await fill('ghost', { domain: 'blog.example.com', port: null })
   expect(composeOf(source)).toMatchObject({
     services: {
@@ -95,7 +95,7 @@ it('leads a domain to it through the Traefik that is there, without a port unles
 it.each([
   ['node', { node: 'nowhere' }],
   ['port', { port: null }],
-])('refuses a wrong answer at its field: %s', async (field, answers) => {
+])('reports an invalid value on its field: %s', async (field, answers) => {
   await expect(fill('ghost', answers)).rejects.toMatchObject({ code: 'input.invalid', field })
 })
 

@@ -1,4 +1,4 @@
-// Templates in Portainer's form: `templates.json`, whose entries are single containers or name a compose file in a repository.
+// Reads Portainer's `templates.json`. Each entry is a single container or points to a Compose file in a repository.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
@@ -13,7 +13,7 @@ const variable = z.object({
   label: z.string().optional(),
   description: z.string().default(''),
   default: text.default(''),
-  /** Not asked: `default` counts. */
+  /** A preset variable is not shown in the form, and uses `default`. */
   preset: z.boolean().default(false),
   select: z.array(z.object({ text, value: text, default: z.boolean().default(false) })).nullish(),
 })
@@ -27,10 +27,9 @@ const entryOf = z.object({
 const stackOf = z.object({ repository: z.object({ url: z.string(), stackfile: z.string() }) })
 const listFile = z.object({ version: text, templates: z.array(z.unknown()) })
 
-/** Reads a stack's files from a repository. */
 export type ReadStack = (place: { url: string; path: string }, signal: AbortSignal) => Promise<StackSource>
 
-/** What `templates.json` lists: each as what it is, or as the Error that says why it is none. */
+/** Entries are parsed lazily: `template()` throws a descriptive Error if its entry is invalid. */
 export function portainerEntries(
   json: string,
   catalogue: string,
@@ -41,7 +40,10 @@ export function portainerEntries(
     Array.isArray(parsed) ? { version: 1, templates: [] } : parsed,
   )
   if (!['2', '3'].includes(version))
-    throw new AppError('input.invalid', `templates.json has version ${version}; 2 and 3 can be read.`)
+    throw new AppError(
+      'input.invalid',
+      `templates.json has version ${version}, but only versions 2 and 3 are supported.`,
+    )
   const ids = new Map<string, number>()
   return templates.map((given, index) => {
     const title = z.object({ title: z.string() }).safeParse(given).data?.title ?? `entry ${index + 1}`
@@ -65,7 +67,7 @@ function portainerTemplate(given: unknown, id: string, catalogue: string, read: 
     version: '',
     memory: '',
     storage: '',
-    // Its compose file publishes its ports itself.
+    // The template's Compose file publishes its own ports.
     site: null,
     firstVisit: UNCHECKED_FIRST_VISIT,
     fields: variables.filter(({ preset }) => !preset).map(fieldOf),
@@ -102,9 +104,7 @@ function portainerTemplate(given: unknown, id: string, catalogue: string, read: 
   }
   const { repository } = stackOf.parse(given)
   if (isLocalRepository(repository.url) && !isLocalRepository(catalogue))
-    throw new Error(
-      'Its files are in a folder of this machine, which a catalogue from elsewhere cannot know.',
-    )
+    throw new Error('Its files are in a local folder, which a remote catalog is not allowed to read.')
   return {
     entry: { ...entry, place: 'any', creates: null },
     digest,

@@ -1,4 +1,4 @@
-// A single container of a Portainer catalogue, as a compose file with one service.
+// Converts a Portainer container template to a Compose file with one service.
 import { stringify } from 'yaml'
 import { z } from 'zod'
 import { templateField, type TemplateField } from '../../../../shared/model/template.ts'
@@ -17,7 +17,7 @@ const container = z.object({
   labels: z.array(z.object({ name: z.string(), value: z.coerce.string() })).nullish(),
 })
 
-/** Every node has these. Other folders become volumes: a swarm does not create a folder that is missing. */
+/** These paths exist on every node. Other bind mounts become volumes, because Swarm does not create folders. */
 const isOfSystem = (path: string): boolean =>
   /^\/(?:$|(?:dev|proc|sys|run|lib|var\/(?:run|log|lib\/docker))(?:\/|$)|etc\/(?:localtime|timezone)$)/.test(
     path,
@@ -25,8 +25,8 @@ const isOfSystem = (path: string): boolean =>
 const literal = (text: string): string => text.replaceAll('$', '$$$$')
 
 /**
- * @param variables names of those that the container gets
- * @returns the file, and a field for each published port. Throws an Error that says what is wrong with the entry.
+ * Returns the Compose file and a form field for each published port. Throws if the entry is invalid.
+ * @param variables names of the container's environment variables
  */
 export function containerStack(
   given: unknown,
@@ -36,7 +36,7 @@ export function containerStack(
   const fields = new Map<string, TemplateField>()
   const ports = (lists.ports ?? []).map((text) => {
     const [, published, target, protocol = ''] = /^(?:(\d*):)?(\d+)(\/\w+)?$/.exec(text.trim()) ?? []
-    // Ranges, and what else the stack's own check explains.
+    // Pass ranges and other forms through. Stack validation reports any that are invalid.
     if (target === undefined) return text
     const name = `PUBLISHED_${target}`
     const value = published || String(Number(target) < 1024 ? 8000 + Number(target) : target)
@@ -76,5 +76,5 @@ export function containerStack(
   }
 }
 
-/** The variable of the compose file that holds a container's own, whose name may have dots. */
+/** A container's environment variable may contain dots, but a Compose variable cannot. */
 export const variableOf = (name: string): string => name.replaceAll(/\W|^(?=\d)/g, '_')

@@ -1,4 +1,4 @@
-// All templates, own and added, and what they are filled in with.
+// Looks up built-in and catalog templates, and the cluster details needed to fill them in.
 import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFirstVisit } from '../../../../shared/model/template.ts'
@@ -20,7 +20,7 @@ interface Parts {
 export interface Shelf {
   /** Errors: `engine.notFound`. */
   readonly find: (place: { readonly catalogue: string; readonly id: string }) => Promise<Template>
-  /** @param domain empty: no Traefik is looked for */
+  /** @param domain if empty, skips the search for Traefik */
   readonly ground: (
     connectionId: string,
     stack: string,
@@ -48,7 +48,7 @@ export const openShelf = ({ clusters, nodeLinks, catalogues, revisions }: Parts)
     const found = all.find(({ entry }) => entry.id === id && entry.catalogue === catalogue)
     if (found === undefined)
       throw new AppError('engine.notFound', `There is no template ${id}.`, {
-        hint: catalogue === '' ? '' : 'Add its catalogue again.',
+        hint: catalogue === '' ? '' : 'Add its catalog again.',
       })
     return found
   },

@@ -1,20 +1,20 @@
-// What a template is, in whatever form it was written: what the page shows of it, and the files that it makes of answers.
+// The common interface of built-in, Dokploy and Portainer templates.
 import { createHash } from 'node:crypto'
 import { parse } from 'yaml'
 import { z } from 'zod'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { FirstVisit, TemplateAnswers, TemplateEntry } from '../../../../shared/model/template.ts'
 
-/** Where a program is reached. */
+/** A web endpoint of the app. */
 export interface Site {
   readonly service: string
-  /** In the container. */
+  /** The container port. */
   readonly port: number
-  /** Only requests beneath it; empty: all. */
+  /** A path prefix, or empty for all requests. */
   readonly path: string
-  /** Empty: a published port only. */
+  /** Empty if the site has only a published port. */
   readonly domain: string
-  /** Null: by its domain only. */
+  /** Null if the site has only a domain. */
   readonly published: number | null
 }
 
@@ -25,20 +25,20 @@ export interface Made {
 
 export interface Wish {
   readonly answers: TemplateAnswers
-  /** Values of an earlier version of the stack: they are not generated again. */
+  /** Values from the stack's last deploy, which are reused instead of generated. */
   readonly earlier: Readonly<Record<string, string>>
-  /** Of a node, for links to published ports. */
+  /** A node's address, for links to published ports. */
   readonly address: string
-  /** The next port that nothing publishes. */
+  /** Returns the next unpublished port. */
   readonly freePort: (from: number) => number
 }
 
-/** What a stack remembers of its template. */
+/** The template details that are stored with a stack. */
 export type Origin = NonNullable<StackSource['template']>
 
 export interface Template {
   readonly entry: TemplateEntry
-  /** Changes with all that the template says. */
+  /** A hash of the template's content, used to detect updates. */
   readonly digest: string
   /** Left out of the list of templates. */
   readonly isHidden?: boolean
@@ -46,7 +46,7 @@ export interface Template {
   readonly firstVisitOf?: (origin: Origin) => FirstVisit
   /** The service and container port of its page. */
   readonly site?: Pick<Site, 'service' | 'port'> | undefined
-  /** Errors: `git.*`, `input.invalid` where its files are elsewhere and cannot be read. */
+  /** Errors: `git.*` or `input.invalid` if the template's repository cannot be read. */
   readonly make: (wish: Wish, signal: AbortSignal) => Made | Promise<Made>
 }
 
@@ -66,8 +66,8 @@ const mount = z.union([
 const mountsOf = z.object({ volumes: z.array(mount.catch('')) }).catch({ volumes: [] })
 
 /**
- * What a compose file tells of a template. Throws where it is none.
- * @param becomesVolume whether the source of a mount holds data, though it names no volume
+ * Throws if the text is not a Compose file.
+ * @param becomesVolume whether a bind mount with this source will be converted to a volume
  */
 export function toldBy(
   compose: string,
@@ -79,7 +79,7 @@ export function toldBy(
   )
   const kept = Object.keys(volumes ?? {}).length + new Set(folders).size
   return {
-    // Who talks to the engine of a swarm does so on a manager.
+    // A service that mounts the Docker socket needs a manager to use the Swarm API.
     place: kept === 0 ? null : compose.includes('/docker.sock') ? 'manager' : 'any',
     creates: { services: Object.keys(services), volumes: kept, secrets: Object.keys(secrets ?? {}).length },
     secretFiles: new Map(

@@ -1,4 +1,4 @@
-// How code looks: every colour is a role of the theme, so the editor follows the scheme without being told.
+// The CodeMirror theme. Every color is a theme variable, so the editor follows light and dark mode automatically.
 import { HighlightStyle, syntaxHighlighting } from '@codemirror/language'
 import type { Extension } from '@codemirror/state'
 import { EditorView } from '@codemirror/view'
@@ -9,7 +9,7 @@ const mono = "'JetBrains Mono Variable', ui-monospace, monospace"
 
 const chrome = EditorView.theme({
   '&': { height: '100%', color: role('text'), backgroundColor: role('surface'), fontSize: '12px' },
-  // The ring of focus is drawn around it, since the gutter would cover it.
+  // The focus ring is drawn outside the editor, because the gutter would cover it.
   '&.cm-focused': { outline: 'none' },
   '.cm-scroller': {
     fontFamily: mono,
@@ -149,5 +149,4 @@ const highlight = HighlightStyle.define([
   { tag: tags.invalid, color: role('bad') },
 ])
 
-/** Chrome and highlighting of every code view. */
 export const codeTheme: Extension = [chrome, syntaxHighlighting(highlight)]

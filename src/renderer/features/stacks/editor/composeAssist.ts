@@ -1,5 +1,4 @@
-// What the editor offers while a compose file is typed: keys valid at the place, values, names of what is there; and what a
-// key means, on hover. All of it from the key table that the checks are made of, too.
+// Completion and hover help for Compose files, based on the same key table as validation.
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete'
 import type { EditorState } from '@codemirror/state'
 import { hoverTooltip } from '@codemirror/view'
@@ -7,7 +6,7 @@ import { keyAt, keysUnder } from '../../../../shared/compose/composeKeys.ts'
 import { liveAt, nothingLive, type LiveNames } from './liveNames.ts'
 import { keyUnder, yamlPlace, type YamlPlace } from './yamlPath.ts'
 
-/** Names that may be referred to: of the files, and of the live cluster for what is external. */
+/** Names from the files, and names from the cluster for external objects. */
 export interface KnownNames {
   readonly services: readonly string[]
   readonly networks: readonly string[]
@@ -35,7 +34,7 @@ const placeIn = (state: EditorState, pos: number): YamlPlace => {
   return yamlPlace((at) => state.doc.line(at + 1).text, line.number - 1, pos - line.from)
 }
 
-/** A completion source over the names that are known at that moment. */
+/** `names` is a getter, so that completions always use the current names. */
 export const composeCompletion =
   (names: () => KnownNames) =>
   (context: CompletionContext): CompletionResult | null => {
@@ -53,7 +52,6 @@ export const composeCompletion =
     return { from: line.from + place.from + quote, options, validFor: /^[\w./:=! -]*$/ }
   }
 
-/** What may be written at a place. Pure. */
 export function optionsAt(place: YamlPlace, names: KnownNames): readonly Completion[] {
   if (place.at === 'value' && place.key !== null) {
     const path = [...place.path, place.key]
@@ -81,7 +79,6 @@ const valuesOf = (path: readonly string[]): readonly Completion[] =>
 const takesNamesAsKeys = (path: readonly string[]): boolean =>
   path.length === 3 && path[0] === 'services' && (path[2] === 'networks' || path[2] === 'depends_on')
 
-/** Names that a path refers to. */
 function namesAt(path: readonly string[], names: KnownNames): readonly Completion[] {
   const [top, , key, fourth, fifth] = path
   const from = (labels: readonly string[], detail: string) =>
@@ -101,7 +98,7 @@ function namesAt(path: readonly string[], names: KnownNames): readonly Completio
   return []
 }
 
-/** What the key under the pointer means. */
+/** Shows the documentation of the key under the pointer. */
 export const composeHover = hoverTooltip((view, pos) => {
   const line = view.state.doc.lineAt(pos)
   const found = keyUnder((at) => view.state.doc.line(at + 1).text, line.number - 1, pos - line.from)

@@ -1,8 +1,8 @@
-// Colours a Dockerfile: its instructions, what names a stage, comments, texts and variables.
+// Syntax highlighting for Dockerfiles.
 import { LanguageSupport, StreamLanguage, type StreamParser } from '@codemirror/language'
 
 interface State {
-  /** Within an instruction that goes on from the line above. */
+  /** The previous line ended with a backslash. */
   isContinued: boolean
 }
 

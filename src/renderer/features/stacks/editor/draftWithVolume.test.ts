@@ -1,4 +1,3 @@
-// A volume put into the files of a stack from Storage.
 import { expect, it } from 'vitest'
 import { source } from '../../../../testing/renderer/stackFixtures.ts'
 import { newDraftWithVolume, sourceWithVolume } from './draftWithVolume.ts'
@@ -9,7 +8,7 @@ const share = (name: string, password: string) => ({
   options: { type: 'cifs', device: `//files/${name}`, o: 'username=ann,password=x' },
 })
 
-it('a second share has a variable of its own for its password', () => {
+it('gives a second share its own password variable', () => {
   const one = sourceWithVolume(source('services: { web: { image: a } }\n'), share('team', 'first'), null)
   const two = sourceWithVolume(one, share('old-data', 'second'), null)
   expect(one.env).toEqual({ SHARE_PASSWORD: 'first' })
@@ -18,7 +17,7 @@ it('a second share has a variable of its own for its password', () => {
   expect(two.files[0]?.text).toContain('password=${SHARE_PASSWORD_OLD_DATA}')
 })
 
-it('doubles the commas of a password, as the mount options need it', () => {
+it('escapes commas in a password for the mount options', () => {
   const { source } = newDraftWithVolume(share('team', 'a,ro%41 b"c'), '/data')
   expect(source.env).toEqual({ SHARE_PASSWORD: 'a,,ro%41 b"c' })
 })

@@ -1,4 +1,4 @@
-// The draft of a stack with a volume put into its files: what the editor opens with when it is asked for from Storage.
+// Adds a volume to a stack's draft, for opening the editor from the Storage page.
 import type { QueryClient } from '@tanstack/react-query'
 import type { Client } from '../../../../shared/contract/index.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
@@ -13,9 +13,9 @@ export interface VolumeForFile {
   readonly name: string
   /** Driver options; a password among them becomes a variable. */
   readonly options: Readonly<Record<string, string>>
-  /** It is there already and bears just this name, without a stack’s before it. */
+  /** The volume already exists under exactly this name, without a stack prefix. */
   readonly keepsName?: boolean
-  /** Of its share, where it is known: a variable is to hold it. */
+  /** The share's password, if known. It is stored in a variable. */
   readonly password?: string
 }
 
@@ -28,11 +28,11 @@ const withPassword = (
 ): StackSource =>
   password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
 const usual = 'SHARE_PASSWORD'
-/** One of its own where another share of the files has the usual one: their passwords may differ. */
+/** Uses a separate variable if another share already uses the default, because their passwords may differ. */
 const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
   files.some(({ text }) => text.includes(`\${${usual}}`)) ? passwordVariable(name) : usual
 
-/** A new stack of one service that mounts it. */
+/** Creates a draft with one service that mounts the volume. */
 export function newDraftWithVolume(volume: VolumeForFile, target: string): StackDraft {
   const text = withMount(
     withVolume(emptyFile, volume.name, entryOf(volume, usual)),
@@ -48,8 +48,8 @@ export function newDraftWithVolume(volume: VolumeForFile, target: string): Stack
 }
 
 /**
- * A stack that is there, from its draft where one is open. Errors: those of reading its files.
- * @param mount the service, as the file calls it; null: only the entry
+ * Adds the volume to an existing stack, starting from its open draft if any. Throws if its files cannot be read.
+ * @param mount the service's name in the file and the target path, or null to only declare the volume
  */
 export async function draftWithVolume(
   from: {
@@ -72,7 +72,7 @@ export async function draftWithVolume(
   return { ...draft, source: sourceWithVolume(draft.source, volume, mount) }
 }
 
-/** The entry goes into the first compose file, the mount into the first that has the service; its password beside them. */
+/** Declares the volume in the first Compose file, and mounts it in the first file that has the service. */
 export function sourceWithVolume(
   source: StackSource,
   volume: VolumeForFile,

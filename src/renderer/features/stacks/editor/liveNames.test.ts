@@ -1,4 +1,3 @@
-// Names of the live cluster, offered where a stack file may use them.
 import { describe, expect, it } from 'vitest'
 import { noNames, optionsAt } from './composeAssist.ts'
 import { declaredExternal } from './liveNames.ts'
@@ -38,46 +37,46 @@ const at = (path: string, key: string | null = null) =>
     { ...noNames, secrets: ['shop_key'], live },
   ).map(({ label, detail }) => `${label}${detail === undefined ? '' : ` (${detail})`}`)
 
-describe('what is in the cluster', () => {
-  it('is offered for constraints, with how many nodes meet each', () => {
+describe('cluster completions', () => {
+  it('offer constraints with the number of matching nodes', () => {
     const offered = at('services web deploy placement constraints []')
     expect(offered).toContain('node.labels.disk == ssd (2 nodes)')
     expect(offered).toContain('node.hostname == node2 (1 node)')
     expect(at('services web deploy placement preferences []', 'spread')).toContain(
-      'node.labels.disk (label of nodes)',
+      'node.labels.disk (node label)',
     )
   })
 
-  it('is offered as image, as external name, and as a share that a volume is made of', () => {
+  it('offer images, external names and share profiles', () => {
     expect(at('services web', 'image')).toContain('registry.lab:5000/web:1.0 (runs in the cluster)')
     expect(at('volumes data', 'name')).toContain('media (in the cluster)')
     expect(at('volumes data')).toContain('driver_opts of uploads (nfs share 10.0.0.5)')
   })
 
-  it('is offered to a service that may use it, but for what the files declare already', () => {
+  it('offer objects to a service without repeating declared ones', () => {
     const offered = at('services web secrets []')
     expect(offered).toContain('db_password (in the cluster, declared as external)')
     expect(offered.filter((each) => each.startsWith('shop_key'))).toEqual(['shop_key (secret)'])
   })
 })
 
-describe('declaring what is external', () => {
+describe('an external declaration', () => {
   const put = (text: string): string | null => {
     const found = declaredExternal(text, 'secrets', 'pw')
     return found === null ? null : text.slice(0, found.from) + found.insert + text.slice(found.from)
   }
   it.each([
     [
-      'before what its section holds',
+      'at the start of its section',
       'a: 1\nsecrets:\n  x: {}\n',
       'a: 1\nsecrets:\n  pw:\n    external: true\n  x: {}\n',
     ],
     [
-      'with the indentation and the line ends of the file',
+      'with the indentation and the line endings of the file',
       'secrets:\r\n    # ours\r\n    x: {}\r\n',
       'secrets:\r\n    # ours\r\n    pw:\r\n        external: true\r\n    x: {}\r\n',
     ],
-    ['in a section of its own', 'a: 1', 'a: 1\nsecrets:\n  pw:\n    external: true\n'],
+    ['in a new section', 'a: 1', 'a: 1\nsecrets:\n  pw:\n    external: true\n'],
     [
       'in a section that is empty',
       'secrets: # none yet\na: 1\n',
@@ -97,7 +96,7 @@ describe('declaring what is external', () => {
   ])('is written %s', (_, text, after) => {
     expect(put(text)).toBe(after)
   })
-  it('is left to the user where the section is no such thing', () => {
+  it('is skipped if the section is not a mapping', () => {
     expect(put('secrets: [x]\n')).toBeNull()
   })
 })

@@ -1,4 +1,4 @@
-// What the live cluster has that a stack file may name: completed where it is typed, with what it is beside it. Pure.
+// Editor completions for objects that exist in the cluster.
 import { snippet, type Completion } from '@codemirror/autocomplete'
 import { isMap, isScalar, parseDocument, type Pair } from 'yaml'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -10,10 +10,10 @@ export interface LiveNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
   readonly volumes: readonly string[]
-  /** As they are written in files, without digests, the most used first. */
+  /** Without digests, most used first. */
   readonly images: readonly string[]
   readonly nodes: readonly Pick<SwarmNode, 'hostname' | 'labels' | 'os' | 'architecture'>[]
-  /** Profiles of shares that volumes are made of. */
+  /** Saved share profiles, which can be inserted as volume options. */
   readonly shares: readonly { readonly name: string; readonly share: Share }[]
 }
 
@@ -31,7 +31,7 @@ type Kind = 'networks' | 'secrets' | 'configs' | 'volumes'
 const kinds: readonly string[] = ['networks', 'secrets', 'configs', 'volumes'] satisfies Kind[]
 const isKind = (key: string | undefined): key is Kind => key !== undefined && kinds.includes(key)
 
-/** @param declared names that the files have already, by section */
+/** @param declared names that the files already declare, by section */
 export function liveAt(
   path: readonly string[],
   live: LiveNames,
@@ -49,7 +49,7 @@ export function liveAt(
   if (place === 'deploy.placement.preferences.[].spread')
     return named(
       labelNames(live.nodes).map((name) => `node.labels.${name}`),
-      'label of nodes',
+      'node label',
     )
   return []
 }
@@ -60,7 +60,7 @@ const named = (labels: readonly string[], detail: string): readonly Completion[]
 const labelNames = (nodes: LiveNames['nodes']): readonly string[] =>
   [...new Set(nodes.flatMap((node) => Object.keys(node.labels)))].toSorted()
 
-/** Every comparison that a node of the cluster meets, with how many do. */
+/** Lists the constraints that match any node, with the number of matching nodes. */
 function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
   const found = new Map<string, number>([
     ['node.role == manager', 0],
@@ -81,7 +81,7 @@ function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
   }))
 }
 
-/** Puts the name in, and declares it at the end of the file, since a stack file may only name what it declares. */
+/** Also declares the object as external, because a stack file can reference only declared objects. */
 const external = (kind: Kind, name: string): Completion => ({
   label: name,
   type: 'variable',
@@ -118,15 +118,13 @@ const asVolumeOptions = ({ name, share }: LiveNames['shares'][number]): Completi
   ),
 })
 
-// Declares something of the cluster as external in a stack file. Pure.
-
 export interface Declaration {
   /** Offset in the text. */
   readonly from: number
   readonly insert: string
 }
 
-/** As the section is written: in lines with its indentation, or within its braces. Null where it holds something else. */
+/** Returns an insertion in the section's style, block or flow. Returns null if the section is not a mapping. */
 export function declaredExternal(text: string, section: string, name: string): Declaration | null {
   const newline = text.includes('\r\n') ? '\r\n' : '\n'
   const written = (indent: string): string => `${name}:${newline}${indent}${indent}external: true`

@@ -1,9 +1,9 @@
-// The order in which problems are gone through: errors before the rest in the list, by place with F8. Pure.
+// Orders problems: by severity in the list, and by position for F8 navigation.
 import type { ComposePlace, ComposeProblem, StackSource } from '../../../../shared/model/stack.ts'
 
 const severityOrder = { error: 0, warning: 1, note: 2 } as const
 
-/** Errors first, each kind by file (in merge order) and place. */
+/** Sorts by severity, then by file (in merge order) and position. */
 export function sortedProblems(
   problems: readonly ComposeProblem[],
   source: StackSource,
@@ -17,7 +17,7 @@ interface Placed {
   readonly place: ComposePlace | null
 }
 
-/** Compares by file, those that are merged first and in their order, and by the place in it; what has no place comes first. */
+/** Problems without a position come first, then Compose files in merge order, then other files. */
 export const byPlace = (source: StackSource) => (a: Placed, b: Placed) =>
   fileRank(source, a) - fileRank(source, b) ||
   (a.place?.line ?? 0) - (b.place?.line ?? 0) ||
@@ -31,7 +31,7 @@ function fileRank(source: StackSource, { place }: Placed): number {
   return source.compose.length + (other < 0 ? source.files.length : other)
 }
 
-/** The problem after (or before) the cursor, going on with the next file and round; null where none has a place. */
+/** Searches from the cursor across all files and wraps around. Returns null if no problem has a position. */
 export function nextProblem(
   problems: readonly ComposeProblem[],
   source: StackSource,
@@ -54,7 +54,7 @@ export function nextProblem(
   return following ?? (back ? placed.at(-1) : placed[0]) ?? null
 }
 
-/** As in `2 errors, 1 warning`. */
+/** For example, `2 errors, 1 warning`. */
 export function problemCounts(problems: readonly ComposeProblem[]): string {
   const count = (severity: ComposeProblem['severity']): number =>
     problems.filter((each) => each.severity === severity).length

@@ -1,15 +1,15 @@
-// Files that the user chose or dropped, read into what a stack is loaded from.
+// Reads selected or dropped files into a stack source.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 import { yamlInUtf16 } from '../../../../shared/text/utf16.ts'
 import { isYaml } from './sourceEdits.ts'
 
-/** Bytes; what the program takes in one file. */
+/** Matches the limit in the main process. */
 const largest = 5 * 2 ** 20
 const largestTogether = 8 * 2 ** 20
 const mostFiles = 500
 
-/** With its path below the folder that was chosen; the name alone where files were. */
+/** `path` is relative to the selected folder, or just the name if single files were selected. */
 export interface ChosenFile {
   readonly path: string
   readonly file: File
@@ -21,18 +21,21 @@ export interface Selection {
   readonly folderName: string
 }
 
-/** @throws AppError `input.invalid` where one is too large or there are too many */
+/** @throws AppError `input.invalid` if a size or count limit is exceeded */
 export async function readFiles(chosen: readonly ChosenFile[]): Promise<readonly StackFile[]> {
   if (chosen.length > mostFiles)
-    throw new AppError('input.invalid', `These are ${chosen.length} files; a stack takes up to ${mostFiles}.`)
+    throw new AppError(
+      'input.invalid',
+      `You selected ${chosen.length} files. A stack can have at most ${mostFiles}.`,
+    )
   const large = chosen.find(({ file }) => file.size > largest)
   if (large !== undefined)
     throw new AppError('input.invalid', `${large.path} is larger than 5 MiB.`, {
-      hint: 'Leave it out, or choose the compose files alone.',
+      hint: 'Leave this file out, or select only the Compose files.',
     })
   if (chosen.reduce((sum, { file }) => sum + file.size, 0) > largestTogether)
     throw new AppError('input.invalid', 'Together these files are larger than 8 MiB.', {
-      hint: 'Choose the compose file and only what it names.',
+      hint: 'Select only the Compose file and the files it references.',
     })
   return Promise.all(chosen.map(async ({ path, file }) => textOrBytes(path, await file.arrayBuffer())))
 }
@@ -63,8 +66,8 @@ const usualNames = [
 ]
 
 /**
- * A source of these files: merged is the one with a usual name nearest the top, with its override; else the only or first
- * YAML file. Null where there is none.
+ * Uses the least nested file with a standard Compose name, and its override, or else the first YAML file.
+ * Returns null if there is no YAML file.
  */
 export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
   const depth = (path: string): number => path.split('/').length
@@ -86,7 +89,7 @@ export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
 
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
-/** What a file field holds, with the paths of a chosen folder without its own name. */
+/** Reads a file input, and strips the selected folder's name from the paths. */
 export function chosenOf(list: Iterable<File>): Selection {
   const all = [...list].map((file) => {
     const [folderName = '', ...names] = (file.webkitRelativePath || `/${file.name}`).split('/')
@@ -100,12 +103,12 @@ export function chosenOf(list: Iterable<File>): Selection {
   }
 }
 
-/** What was dropped, folders with all that is in them. */
+/** Reads dropped folders recursively. */
 export async function droppedOf(data: DataTransfer): Promise<Selection> {
   const entries = [...data.items].flatMap((item) => item.webkitGetAsEntry() ?? [])
   if (entries.length === 0) return chosenOf(data.files)
   const [only] = entries
-  // A single folder is the stack's own: its name is no part of the paths.
+  // A single dropped folder is the stack's root, so its name is not part of the paths.
   const folder = entries.length === 1 && only?.isDirectory === true ? only : null
   const inside = folder === null ? entries : await childrenOf(folder)
   const found = await Promise.all(inside.map((entry) => filesUnder(entry, '')))

@@ -17,28 +17,28 @@ import { storable } from './stackDraft.ts'
 const file = (path: string, text = '') => ({ path, text, encoding: 'utf8' as const })
 const two: StackSource = { ...source(), files: [file('a.yml'), file('b.yml')], compose: ['a.yml', 'b.yml'] }
 
-describe('files of a stack', () => {
-  it('are merged in an order that can be changed, and one always stays', () => {
+describe('editing a source', () => {
+  it('changes the merge order and always keeps one Compose file', () => {
     expect(movedUp(two, 'b.yml').compose).toEqual(['b.yml', 'a.yml'])
     expect(withMerged(two, 'b.yml', false).compose).toEqual(['a.yml'])
     expect(withMerged({ ...two, compose: ['a.yml'] }, 'a.yml', false).compose).toEqual(['a.yml'])
     expect(withoutFile({ ...two, compose: ['a.yml'] }, 'a.yml')).toBeNull()
     expect(renamed(two, 'a.yml', 'c.yml')).toMatchObject({ compose: ['c.yml', 'b.yml'] })
   })
-  it('have paths below the folder, each once', () => {
-    expect(pathProblem(two, 'a.yml')).toBe('There is a file a.yml already.')
+  it('requires unique paths inside the folder', () => {
+    expect(pathProblem(two, 'a.yml')).toBe('A file named a.yml already exists.')
     expect(pathProblem(two, 'a.yml', 'a.yml')).toBeNull()
     expect(pathProblem(two, '../x')).not.toBeNull()
     expect(pathProblem(two, '/etc/x')).not.toBeNull()
   })
-  it('have values and profiles that can be given and taken back', () => {
+  it('sets and clears variables and profiles', () => {
     expect(withValue(withValue(two, 'A', '1'), 'A', null).env).toEqual({})
     expect(withProfile(two, 'debug', true).profiles).toEqual(['debug'])
   })
 })
 
-describe('files that were chosen', () => {
-  it('begin with the compose file nearest the top, its override, and what is below', () => {
+describe('selected files', () => {
+  it('are rooted at the least nested Compose file, which is merged with its override', () => {
     const found = sourceOfFiles([
       file('shop/docker-compose.override.yml'),
       file('shop/docker-compose.yml'),
@@ -49,7 +49,7 @@ describe('files that were chosen', () => {
     expect(found?.files.map(({ path }) => path)).toContain('nginx/nginx.conf')
     expect(sourceOfFiles([file('README.md')])).toBeNull()
   })
-  it('are text, or bytes where they are none', async () => {
+  it('are read as text, or as base64 if binary', async () => {
     const [text, bytes, utf16] = await readFiles([
       { path: 'a', file: new File(['über'], 'a') },
       { path: 'b', file: new File([new Uint8Array([0xff, 0xfe, 0])], 'b') },
@@ -61,7 +61,7 @@ describe('files that were chosen', () => {
   })
 })
 
-it('what a secret reads is never put into the storage of the session', () => {
+it('never writes secrets to session storage', () => {
   const compose =
     'services:\n  web:\n    image: x\n    volumes: [./password.txt:/pw]\nsecrets:\n  db:\n    file: ./db.txt\nconfigs:\n  c:\n    file: ./nginx.conf\n'
   const kept = storable({
@@ -82,7 +82,7 @@ it('what a secret reads is never put into the storage of the session', () => {
   expect(JSON.stringify(kept)).not.toContain('hush')
 })
 
-it('what of .env may be a secret is not put there either, on however many lines it stands', () => {
+it('strips possible secrets from a stored .env, including multiline values', () => {
   const compose = 'services: {web: {image: x}}\n'
   const text = 'TAG=\nDB_PASSWORD=hush\nCERT="a\nhush\\"hush\n" # note\nB=\'1\'\n# it\'s\nC=2\n'
   const kept = storable({
@@ -106,11 +106,11 @@ describe('problems', () => {
     problem({ message: 'other', place: place(2, 'b.yml') }),
     problem({ message: 'early', place: place(4) }),
   ]
-  it('are listed errors first, by place', () => {
+  it('are sorted by severity, then position', () => {
     expect(sortedProblems(list, two).map(({ message }) => message)).toEqual(['early', 'late', 'other', 'w'])
     expect(problemCounts(list)).toBe('3 errors, 1 warning')
   })
-  it('are gone through from the cursor, over all files and round', () => {
+  it('are navigated from the cursor across files, wrapping around', () => {
     const from = (line: number, path = 'a.yml', back = false) =>
       nextProblem(list, two, { file: path, line, column: 1 }, back)?.message
     expect(from(1)).toBe('early')

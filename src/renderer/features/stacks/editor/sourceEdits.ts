@@ -1,4 +1,4 @@
-// What can be done to a stack's files besides typing: add, rename, remove, merge order, values, profiles. Pure.
+// Immutable edits to a stack's source: files, merge order, variables and profiles.
 import { byName } from '../../../../shared/text/byName.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 
@@ -9,7 +9,6 @@ export const emptyFile = `services:
       replicas: 2
 `
 
-/** A source of one compose file. */
 export const sourceOf = (text: string, path = 'docker-compose.yml'): StackSource => ({
   files: [{ path, text, encoding: 'utf8' }],
   compose: [path],
@@ -27,13 +26,13 @@ export function withText(source: StackSource, path: string, text: string): Stack
   }
 }
 
-/** Puts files in, over those of the same path. A first YAML file among them is merged where there is no compose file yet. */
+/** Replaces existing files with the same path. */
 export function withFiles(source: StackSource, added: readonly StackFile[]): StackSource {
   const paths = new Set(added.map((file) => file.path))
   return { ...source, files: [...source.files.filter((file) => !paths.has(file.path)), ...added] }
 }
 
-/** Null where the last compose file would go. */
+/** Returns null if this is the last Compose file. */
 export function withoutFile(source: StackSource, path: string): StackSource | null {
   const compose = source.compose.filter((each) => each !== path)
   if (compose.length === 0) return null
@@ -48,16 +47,16 @@ export function renamed(source: StackSource, from: string, to: string): StackSou
   }
 }
 
-/** Why a file cannot have this path; null: it can. */
+/** Returns an error message, or null if the path is valid. */
 export function pathProblem(source: StackSource, path: string, own: string | null = null): string | null {
-  if (path.trim() === '') return 'Name the file.'
-  if (path.startsWith('/') || path.split('/').includes('..')) return 'Use a path below the stack’s folder.'
+  if (path.trim() === '') return 'Enter a file name.'
+  if (path.startsWith('/') || path.split('/').includes('..')) return 'Use a path inside the stack’s folder.'
   if (path !== own && source.files.some((file) => file.path === path))
-    return `There is a file ${path} already.`
+    return `A file named ${path} already exists.`
   return null
 }
 
-/** Merged as the last one, or no longer merged; the only one stays. */
+/** Appends a file to the merge order, or removes it unless it is the only Compose file. */
 export function withMerged(source: StackSource, path: string, merged: boolean): StackSource {
   const others = source.compose.filter((each) => each !== path)
   if (merged) return { ...source, compose: [...others, path] }
@@ -72,13 +71,13 @@ export function movedUp(source: StackSource, path: string): StackSource {
   return { ...source, compose }
 }
 
-/** @param value null takes it back to what the files give */
+/** @param value null resets the variable to its value from the files */
 export function withValue(source: StackSource, name: string, value: string | null): StackSource {
   const { [name]: _old, ...others } = source.env
   return { ...source, env: value === null ? others : { ...others, [name]: value } }
 }
 
-/** Without the value that a variable had in the last deploy. */
+/** Stops the variable from inheriting its value from the last deploy. */
 export const withoutVariable = (source: StackSource, name: string): StackSource => ({
   ...source,
   withoutVariables: [...new Set([...(source.withoutVariables ?? []), name])],

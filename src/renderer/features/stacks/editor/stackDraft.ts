@@ -1,5 +1,5 @@
-// The files of a stack as they are being edited: they outlive navigation in memory, and a reload in the session's storage,
-// where nothing that a secret reads is ever put.
+// Drafts of stack files. They are held in memory to survive navigation, and in session storage, without secrets,
+// to survive a reload.
 import { z } from 'zod'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
@@ -9,9 +9,9 @@ const stackDraft = z.object({
   /** As typed; may not be a valid name yet. */
   name: z.string(),
   source: stackSource,
-  /** What it began as, to tell whether anything was changed. */
+  /** The fingerprint of the initial source, used to detect changes. */
   begun: z.string(),
-  /** The deploy that took it as it stands. */
+  /** The ID of the operation that deploys this version of the draft. */
   operation: z.string().optional(),
 })
 export interface StackDraft {
@@ -24,7 +24,7 @@ export interface StackDraft {
 const held = new Map<string, StackDraft>()
 const storageKey = (key: string): string => `swarmdeck.stackDraft.${key}`
 
-/** @param stack null for a new one */
+/** @param stack null for a new stack */
 export const draftKey = (connectionId: string, stack: string | null): string =>
   `${connectionId}/${stack ?? '+new'}`
 
@@ -41,7 +41,7 @@ export function readDraft(key: string): StackDraft | null {
   }
 }
 
-/** Characters above which a draft is kept in memory alone: writing it at each key would hold up typing. */
+/** Larger drafts stay in memory only, because writing them on every keystroke would slow down typing. */
 const storedUpTo = 1_000_000
 const sizeOf = (source: StackSource): number => source.files.reduce((sum, file) => sum + file.text.length, 0)
 
@@ -52,19 +52,19 @@ export function keepDraft(key: string, draft: StackDraft): void {
   try {
     sessionStorage.setItem(storageKey(key), JSON.stringify({ ...draft, source: storable(draft.source) }))
   } catch {
-    // The storage is full: it is kept in memory alone.
+    // Storage is full. The draft is still in memory.
   }
 }
 
 const restored = new Set<(key: string) => void>()
 
-/** Puts a discarded one back, also into an editor that is open. */
+/** Restores a discarded draft and notifies any open editor. */
 export function restoreDraft(key: string, draft: StackDraft): void {
   keepDraft(key, draft)
   for (const listener of restored) listener(key)
 }
 
-/** @returns how to stop */
+/** Returns a function that unsubscribes. */
 export function onRestored(listener: (key: string) => void): () => void {
   restored.add(listener)
   return () => void restored.delete(listener)
@@ -75,7 +75,7 @@ export function dropDraft(key: string): void {
   sessionStorage.removeItem(storageKey(key))
 }
 
-/** A draft whose stack has a name now. */
+/** Moves a new stack's draft to its final key once it has a name. */
 export function moveDraft(from: string, to: string): void {
   const draft = readDraft(from)
   if (draft !== null && from !== to) keepDraft(to, draft)
@@ -84,7 +84,7 @@ export function moveDraft(from: string, to: string): void {
 
 const fingerprints = new WeakMap<StackSource, string>()
 
-/** What of a source tells one text of it from another. A source never changes, and each drawing of the page asks. */
+/** Cached, because sources are immutable and this runs on every render. */
 export function fingerprint(source: StackSource): string {
   const known = fingerprints.get(source) ?? hashOf(source)
   fingerprints.set(source, known)
@@ -94,7 +94,7 @@ export function fingerprint(source: StackSource): string {
 function hashOf(source: StackSource): string {
   let hash = 5381
   const add = (text: string): void => {
-    // Of a very large text one character in 97, so that typing stays quick; its length tells the rest.
+    // Sample very large files to keep typing fast. The length, which is also hashed, catches most other edits.
     const step = text.length > storedUpTo ? 97 : 1
     for (let index = 0; index < text.length; index += step) hash = (hash * 33 + text.charCodeAt(index)) | 0
   }
@@ -106,7 +106,7 @@ function hashOf(source: StackSource): string {
   return `${source.files.length}.${hash >>> 0}`
 }
 
-/** Whether its deploy has ended well, or in any way with nothing left to deploy. */
+/** True if the draft's deploy succeeded, or finished in any state with no changes left to deploy. */
 export function isDeployed(
   draft: StackDraft,
   operations: readonly Pick<Operation, 'id' | 'state'>[],
@@ -118,17 +118,17 @@ export function isDeployed(
 
 export const isTouched = (draft: StackDraft): boolean => fingerprint(draft.source) !== draft.begun
 
-/** Rather one too many: it only has to be given again after a reload. */
+/** Errs on the side of caution: a false positive only means entering a value again after a reload. */
 const isHidden = (name: string, value?: string): boolean => mayBeSecret(name, value) || /key/i.test(name)
 
 /**
- * Without what may be a secret. A file that holds one is left out, so that checking says that it is missing; of `.env` only the
- * values are, unless a service reads it too: there a name without its value would go unnoticed.
+ * Omits files that may contain secrets, so that validation reports them as missing after a reload. `.env` only
+ * loses its secret values, unless a service also reads it, in which case a missing value would go unnoticed.
  */
 export function storable(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => storedFile(source, file) ?? [])
   const given = Object.entries(source.env).filter(([name, value]) => !isHidden(name, value))
-  // The value of the last deploy must not stand in for the one that is lost.
+  // An omitted value must not silently fall back to the value from the last deploy.
   const lost = Object.keys(source.env).filter((name) => !given.some(([each]) => each === name))
   return {
     ...source,
@@ -156,7 +156,7 @@ function storedFile(source: StackSource, file: StackFile): StackFile | null {
   return isNamed || file.path.endsWith('.env') ? file : null
 }
 
-/** A file of variables, with the bare name where the value may be a secret: one of several lines, which is a key, always. */
+/** Replaces `NAME=secret` with `NAME`. A multiline value is always treated as a private key. */
 const withoutValues = (text: string): string =>
   text.replace(
     /^([\s#]*(?:export\s+)?([^\s=:#'"]+))[^\S\n]*[=:][^\S\n]*((["'])(?:(?!\4)[^\\]|\\[^])*\4.*|.*)$/gm,
@@ -166,7 +166,7 @@ const withoutValues = (text: string): string =>
 
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
-/** The top-level block `secrets:` of a file, to its end. */
+/** Returns the text of the top-level `secrets:` block. */
 function secretsPart(text: string): string {
   const start = /^["']?secrets["']?\s*:/m.exec(text)
   if (start === null) return ''

@@ -1,14 +1,13 @@
-// What the editor of a stack begins with, and what it is compared with: the files that were deployed last, else the live
-// services turned back into a file.
+// The editor's initial content and diff base: the last deployed files, or else an export of the live services.
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../../../shared/contract/index.ts'
 import type { StackRevision, StackSource } from '../../../../shared/model/stack.ts'
 
 export interface StartingSource {
   readonly source: StackSource
-  /** Null where it was made from what is live. */
+  /** Null if the source was exported from the live services. */
   readonly revision: StackRevision | null
-  /** What an export could not say. */
+  /** Settings that the export could not represent. */
   readonly notes: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-// The names that completion offers: those of the files as last checked, and those of the live cluster.
+// Collects names for editor completion from the last validation result and from the cluster.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import type { StackCheck } from '../../../../shared/model/stack.ts'

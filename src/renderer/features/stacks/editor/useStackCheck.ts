@@ -1,4 +1,4 @@
-// What there is to say about the files as they are typed: asked after a pause, and only the latest answer counts.
+// Validates the files as the user types. Requests are debounced, and stale responses are ignored.
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/stack.ts'
@@ -6,13 +6,13 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
 
 export interface UseStackCheck {
-  /** The last answer; of the present files where `isCurrent`. */
+  /** The most recent result. It matches the current files only if `isCurrent` is true. */
   readonly check: StackCheck | null
   readonly isCurrent: boolean
   readonly error: AppErrorData | null
 }
 
-/** Milliseconds of pause, and those for files so large that sending them costs. */
+// Large sources are expensive to send, so they wait longer.
 const pauseMs = 250
 const largePauseMs = 1_500
 const largeFrom = 500_000

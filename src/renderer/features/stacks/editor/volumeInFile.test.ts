@@ -20,18 +20,18 @@ networks:
   front:
 `
 
-describe('a volume put into a stack’s file', () => {
-  it('stands among the volumes, and all else stays as it was', () => {
+describe('withVolume', () => {
+  it('adds the declaration and leaves other lines unchanged', () => {
     const text = withVolume(file, 'data', entry)
     expect(parse(text)).toMatchObject({ volumes: { old: {}, data: made }, networks: { front: null } })
     for (const line of file.split('\n')) expect(text.split('\n')).toContain(line)
   })
-  it('takes the place of one of its name', () => {
+  it('replaces a volume with the same name', () => {
     const twice = withVolume(withVolume(file, 'old', entry), 'old', ['external: true'])
     expect(parse(twice)).toMatchObject({ volumes: { old: { external: true } } })
     expect(parse(twice)['volumes']).not.toHaveProperty('old.driver')
   })
-  it('begins the list of volumes where there is none, or an empty one', () => {
+  it('handles a missing or empty volumes section', () => {
     for (const text of [
       '',
       'services: {}',
@@ -41,14 +41,14 @@ describe('a volume put into a stack’s file', () => {
     ])
       expect(parse(withVolume(text, 'data', entry))['volumes']).toEqual({ data: made })
   })
-  it('keeps the line ends of Windows', () => {
+  it('preserves Windows line endings', () => {
     expect(withVolume(file.replaceAll('\n', '\r\n'), 'data', entry)).not.toMatch(/[^\r]\n/)
   })
 })
 
-describe('its mount', () => {
+describe('withMount', () => {
   const mountsOf = (text: string, service: string): unknown => parse(text).services[service].volumes
-  it('joins the mounts of the service, in whichever way they are written', () => {
+  it('appends to the service’s mounts in any list style', () => {
     expect(mountsOf(withMount(file, 'web', 'data', '/data'), 'web')).toEqual(['old:/old', 'data:/data'])
     expect(mountsOf(withMount(file, 'db', 'data', '/data'), 'db')).toEqual(['data:/data'])
     const flow = 'services:\n  web:\n    volumes: [a:/a]\n'
@@ -56,7 +56,7 @@ describe('its mount', () => {
     const left = 'services:\n  web:\n    volumes:\n    - a:/a\n    image: x\n'
     expect(mountsOf(withMount(left, 'web', 'data', '/data'), 'web')).toEqual(['a:/a', 'data:/data'])
   })
-  it('leaves a file alone whose service it cannot find', () => {
+  it('changes nothing if the service is not found', () => {
     expect(withMount(file, 'mail', 'data', '/data')).toBe(file)
   })
 })

@@ -1,14 +1,13 @@
-// Puts a volume into the text of a stack's file: its entry, and its mount in a service. By indentation, so that comments, order
-// and spacing stay as they are. Pure.
+// Adds a volume declaration or mount to a Compose file. Edits lines directly to preserve comments, order and spacing.
 
-/** The lines that a key holds, without its own. */
+/** A key and the lines nested under it. */
 interface Block {
-  /** Where the key stands, from 0. */
+  /** The zero-based line of the key. */
   readonly at: number
   readonly indent: number
-  /** One past its last line that is no blank. */
+  /** The index after the last non-blank line. */
   readonly end: number
-  /** How its children are indented; two more than itself where it has none. */
+  /** The indentation of the children, or `indent + 2` if there are none. */
   readonly child: number
 }
 
@@ -32,7 +31,7 @@ function blockOf(
     for (let next = at + 1; next < within.to; next += 1) {
       const below = lines[next] ?? ''
       if (!isText(below)) continue
-      // A list may stand as far left as the key that holds it.
+      // List items may have the same indentation as their parent key.
       const isItem = indentOf(below) === within.indent && below.trimStart().startsWith('- ')
       if (indentOf(below) <= within.indent && !isItem) break
       end = next + 1
@@ -50,7 +49,7 @@ function blockOf(
 
 const spaces = (count: number): string => ' '.repeat(count)
 const whole = (lines: readonly string[]) => ({ from: 0, to: lines.length, indent: 0 })
-/** What stands behind the colon, without a comment. */
+/** Returns the text after the colon, without any comment. */
 const valueAt = (line: string): string =>
   line
     .replace(/^[^:]*:/, '')
@@ -62,7 +61,7 @@ const inserted = (lines: readonly string[], at: number, more: readonly string[])
   ...lines.slice(at),
 ]
 
-/** Over an edit of lines that keeps how they end. */
+/** Preserves the file's line endings. */
 function edited(text: string, change: (lines: readonly string[]) => readonly string[]): string {
   const ending = text.includes('\r\n') ? '\r\n' : '\n'
   const lines = text.split(/\r?\n/)
@@ -71,8 +70,8 @@ function edited(text: string, change: (lines: readonly string[]) => readonly str
 }
 
 /**
- * The file with the top-level entry of a volume; one of that name is replaced.
- * @param entry what stands beneath the name, as in `driver: local`, indented among itself by two
+ * Adds a top-level volume declaration, replacing any with the same name.
+ * @param entry the lines under the name, such as `driver: local`, nested with two spaces
  */
 export const withVolume = (text: string, name: string, entry: readonly string[]): string =>
   edited(text, (lines) => {
@@ -91,7 +90,7 @@ export const withVolume = (text: string, name: string, entry: readonly string[])
     return inserted(lines, end, own(child))
   })
 
-/** The file with `volume` mounted at `target` in one service; as it was where that service is not found in it. */
+/** Adds nothing if the file does not have the service. */
 export const withMount = (text: string, service: string, volume: string, target: string): string =>
   edited(text, (lines) => {
     const services = blockOf(lines, 'services', whole(lines))

@@ -3,7 +3,7 @@ import { noNames, optionsAt } from './composeAssist.ts'
 import { nothingLive } from './liveNames.ts'
 import { indentUnder, keyUnder, yamlPlace } from './yamlPath.ts'
 
-/** The place of `|` in a text. */
+/** `|` marks the cursor. */
 function placeOf(text: string) {
   const lines = text.split('\n')
   const line = lines.findIndex((each) => each.includes('|'))
@@ -14,8 +14,8 @@ function placeOf(text: string) {
 const labels = (text: string, names = {}) =>
   optionsAt(placeOf(text), { ...noNames, ...names }).map((each) => each.label)
 
-describe('where the cursor is in a half-typed file', () => {
-  it('is told by indentation', () => {
+describe('the cursor position in a half-typed file', () => {
+  it('is derived from indentation', () => {
     expect(placeOf('services:\n  web:\n    im|')).toMatchObject({
       path: ['services', 'web'],
       at: 'key',
@@ -25,7 +25,7 @@ describe('where the cursor is in a half-typed file', () => {
     expect(placeOf('services:\n  web:\n    image: nginx\n  |')).toMatchObject({ path: ['services'] })
     expect(placeOf('|')).toMatchObject({ path: [], at: 'key' })
   })
-  it('knows values and lists', () => {
+  it('recognizes values and lists', () => {
     expect(placeOf('services:\n  web:\n    image: ng|')).toMatchObject({
       path: ['services', 'web'],
       at: 'value',
@@ -49,7 +49,7 @@ describe('where the cursor is in a half-typed file', () => {
       '[]',
     ])
   })
-  it('is not led astray by comments, blank lines and broken ones', () => {
+  it('ignores comments, blank lines and invalid lines', () => {
     expect(placeOf('services:\n  web:\n# here\n\n    deploy:\n   {{{\n      mo|').path).toEqual([
       'services',
       'web',
@@ -58,19 +58,19 @@ describe('where the cursor is in a half-typed file', () => {
   })
 })
 
-describe('what is offered there', () => {
-  it('are the keys that the place takes', () => {
+describe('completions', () => {
+  it('offer the keys that are valid at the cursor', () => {
     expect(labels('|')).toEqual(expect.arrayContaining(['services', 'networks', 'secrets']))
     expect(labels('services:\n  web:\n    |')).toEqual(expect.arrayContaining(['image', 'deploy', 'ports']))
     expect(labels('services:\n  web:\n    deploy:\n      update_config:\n        |')).toContain('parallelism')
     expect(labels('services:\n  web:\n    ports:\n      - target: 80\n        |')).toContain('published')
   })
-  it('are the values that a key may have', () => {
+  it('offer the allowed values of a key', () => {
     expect(labels('services:\n  web:\n    deploy:\n      mode: |')).toEqual(
       expect.arrayContaining(['replicated', 'global']),
     )
   })
-  it('are names of the file where it refers to them, and of the cluster where it is outside', () => {
+  it('offer declared names for references, and cluster names for external objects', () => {
     const names = {
       networks: ['front'],
       secrets: ['pw'],
@@ -84,7 +84,7 @@ describe('what is offered there', () => {
   })
 })
 
-it('a key is found under the pointer with its parents', () => {
+it('finds the key under the pointer and its parents', () => {
   const lines = ['services:', '  web:', '    deploy:', '      - mode: global']
   expect(keyUnder((at) => lines[at] ?? '', 2, 6)).toEqual({
     path: ['services', 'web'],
@@ -95,7 +95,7 @@ it('a key is found under the pointer with its parents', () => {
   expect(keyUnder((at) => lines[at] ?? '', 3, 15)).toBeNull()
 })
 
-it('what follows a key without a value is indented by two', () => {
+it('indents by two spaces after a key without a value', () => {
   expect(['services:', '  web: # the shop', '  - name:', 'command: |'].map(indentUnder)).toEqual([2, 4, 6, 2])
   expect(['image: nginx', '- a', '# services:', '', 'a: {}'].map(indentUnder)).toEqual([
     null,

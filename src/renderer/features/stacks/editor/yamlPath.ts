@@ -1,16 +1,15 @@
-// Where a place stands in a YAML text that may be half typed: the keys above it, by indentation alone. Pure; no parser,
-// because a parser has nothing to say about a text that is not right yet.
+// Finds the key path at a cursor position. Uses only indentation, because half-typed YAML often does not parse.
 
 export interface YamlPlace {
-  /** From the top, as in `['services', 'web', 'ports', '[]']`; without the key at the place itself. */
+  /** The parent keys, such as `['services', 'web', 'ports', '[]']`. Excludes the key at the cursor. */
   readonly path: readonly string[]
-  /** Whether a key may stand here, or the value of `key`. */
+  /** Whether the cursor is on a key or on the value of `key`. */
   readonly at: 'key' | 'value'
-  /** The key whose value it is; null at a key, and for a list's item. */
+  /** Null if the cursor is on a key or a list item. */
   readonly key: string | null
-  /** What stands there up to the column. */
+  /** The text of the key or value before the cursor. */
   readonly typed: string
-  /** Column from 0 at which `typed` begins. */
+  /** The zero-based column where `typed` starts. */
   readonly from: number
 }
 
@@ -24,7 +23,7 @@ interface Segment {
 
 const keyPattern = /^("[^"]*"|'[^']*'|[^\s#:'"{}[\],&*!|>%@`-][^:#]*?|-[^\s:#][^:#]*?|<<)\s*:(?=\s|$)/
 
-/** The keys and dashes that a line holds, from the left. */
+/** Splits a line into its list dashes and key, from left to right. */
 export function segmentsOf(line: string): readonly Segment[] {
   const found: Segment[] = []
   let at = line.length - line.trimStart().length
@@ -48,17 +47,14 @@ export function segmentsOf(line: string): readonly Segment[] {
 
 const unquoted = (text: string): string => text.replace(/^(["'])(.*)\1$/, '$2')
 
-/** How far what belongs to the last key of a line is indented; null where the key has its value there. */
+/** Returns the indentation for the children of a line's key, or null if the key has an inline value. */
 export function indentUnder(line: string): number | null {
   const last = segmentsOf(line).at(-1)
   const isOpen = last?.kind === 'key' && /^(?:[|>][-+\d]*)?\s*(?:#.*)?$/.test(line.slice(last.value))
   return isOpen ? last.indent + 2 : null
 }
 
-/**
- * @param lineAt the text of a line, counted from 0
- * @param column from 0
- */
+/** Lines and columns are zero-based. */
 export function yamlPlace(lineAt: (line: number) => string, line: number, column: number): YamlPlace {
   const text = lineAt(line)
   const before = segmentsOf(text).filter((each) => each.value <= column && each.indent < column)
@@ -75,7 +71,7 @@ export function yamlPlace(lineAt: (line: number) => string, line: number, column
   return { path, at: 'key', key: null, typed: text.slice(start, column), from: start }
 }
 
-/** The keys above a line whose first part stands at `indent`. A list may stand at its key's own column. */
+/** Finds the parent keys of a line that starts at `indent`. List items may have the same indentation as their key. */
 function parents(
   lineAt: (line: number) => string,
   line: number,
@@ -100,7 +96,6 @@ function parents(
   return path
 }
 
-/** The key at a place, with the path of its parents; null where none is. */
 export function keyUnder(
   lineAt: (line: number) => string,
   line: number,

@@ -1,9 +1,8 @@
-// A revision in words: how it ended and what it did.
 import type { StackRevision } from '../../../../shared/model/stack.ts'
 import type { StatusAndWord } from '../../../ui/status.ts'
 
 const outcomes: Readonly<Record<StackRevision['outcome'], StatusAndWord>> = {
-  running: { status: 'busy', word: 'Under way' },
+  running: { status: 'busy', word: 'In progress' },
   converged: { status: 'ok', word: 'Done' },
   rolledBack: { status: 'warn', word: 'Rolled back' },
   failed: { status: 'bad', word: 'Failed' },
@@ -13,7 +12,7 @@ const outcomes: Readonly<Record<StackRevision['outcome'], StatusAndWord>> = {
 export const revisionStatus = ({ outcome }: Pick<StackRevision, 'outcome'>): StatusAndWord =>
   outcomes[outcome]
 
-/** As in `1 created, 3 updated`. */
+/** For example, `1 created, 3 updated`. */
 export function revisionCounts({ created, updated, removed }: StackRevision): string {
   const parts = [
     [created, 'created'],

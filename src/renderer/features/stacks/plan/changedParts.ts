@@ -1,4 +1,4 @@
-// What of a value changed: the two texts in pieces, each marked or not. Pure.
+// A word-level diff for highlighting the changed parts of a value.
 
 export interface Piece {
   readonly text: string
@@ -9,10 +9,10 @@ export interface Pieces {
   readonly after: readonly Piece[]
 }
 
-/** Beyond this many words on a side only the common beginning and end are left unmarked. */
+/** Longer values are compared only by their common prefix and suffix. */
 const mostWords = 400
 
-/** Compares by words, so that `5.8.2` becomes `5.9.0` as a whole and not two digits of it. */
+/** Compares whole words, so that `5.8.2` → `5.9.0` highlights the version instead of two digits. */
 export function changedParts(now: string, after: string): Pieces {
   const a = words(now)
   const b = words(after)

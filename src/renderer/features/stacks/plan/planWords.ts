@@ -1,4 +1,4 @@
-// A plan in words: its counts, its sentence, and what stands beside each item. Pure.
+// Labels and summaries for a plan and its items.
 import { assertNever } from '../../../../shared/errors.ts'
 import type { PlanField, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { formatCount, formatPlural } from '../../../ui/format.ts'
@@ -26,15 +26,15 @@ export const kindHeads: readonly (readonly [PlanItem['kind'], string])[] = [
   ['volume', 'Volumes'],
 ]
 
-/** As the file calls it: without the stack's prefix. */
+/** Strips the stack's prefix. */
 export const nameInFile = (stack: string, name: string): string =>
   name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name
 
-/** Fields that become something else; a plan may also name those that stay. */
+/** A plan item may also list unchanged fields. */
 export const changedFields = (item: PlanItem): readonly PlanField[] =>
   item.fields.filter((field) => field.now !== field.after)
 
-/** As in `1 created, 3 updated, 1 removed`. */
+/** For example, `1 created, 3 updated, 1 removed`. */
 export function planCounts(plan: StackPlan): string {
   const count = (...verbs: readonly PlanItem['verb'][]): number =>
     plan.items.filter((item) => verbs.includes(item.verb)).length
@@ -48,31 +48,31 @@ export function planCounts(plan: StackPlan): string {
   return said.length === 0 ? 'Nothing changes' : said.join(', ')
 }
 
-/** As in `2 services stay as they are`; empty where none does. */
+/** For example, `2 services unchanged`. Empty if everything changes. */
 export function planStays(plan: StackPlan): string {
   const left = plan.items.filter((item) => item.verb === 'leave')
   const services = left.filter((item) => item.kind === 'service').length
   if (left.length === 0) return ''
   if (services === 0) {
     const [first] = left
-    const noun = first !== undefined && left.every((item) => item.kind === first.kind) ? first.kind : 'thing'
-    return `${formatPlural(left.length, noun)} ${left.length === 1 ? 'stays as it is' : 'stay as they are'}`
+    const noun = first !== undefined && left.every((item) => item.kind === first.kind) ? first.kind : 'object'
+    return `${formatPlural(left.length, noun)} unchanged`
   }
-  return `${formatPlural(services, 'service')} ${services === 1 ? 'stays as it is' : 'stay as they are'}`
+  return `${formatPlural(services, 'service')} unchanged`
 }
 
 /**
- * What deploying does, consequence and number first, as in `3 services change, 14 tasks restart; 1 network is created;
- * nothing is removed.` What forbids it comes before that, as in `2 errors to settle first.`
+ * For example, `3 services change, 14 tasks restart; 1 network is created; nothing is removed.`
+ * A blocked plan starts with its errors: `2 errors to fix first.`
  */
 export function planSentence(plan: StackPlan): string {
   const errors = plan.findings.filter(({ severity }) => severity === 'error').length
   const does = whatItDoes(plan)
-  if (!plan.blocked || errors === 0) return does ?? 'Nothing changes: the cluster is as the files say.'
-  return `${formatPlural(errors, 'error')} to settle first.${does === null ? '' : ` Then: ${does}`}`
+  if (!plan.blocked || errors === 0) return does ?? 'Nothing changes: the cluster already matches the files.'
+  return `${formatPlural(errors, 'error')} to fix first.${does === null ? '' : ` Then: ${does}`}`
 }
 
-/** Null where it does nothing. */
+/** Returns null if nothing changes. */
 function whatItDoes(plan: StackPlan): string | null {
   const active = plan.items.filter((item) => item.verb !== 'leave')
   if (active.length === 0) return null
@@ -129,7 +129,7 @@ function removal(active: readonly PlanItem[]): string {
 
 const verb = (count: number, word: string): string => (count === 1 ? `${word}s` : word)
 
-/** What stands at the right of an item in the list, as in `7 fields`, `1 task stops`. */
+/** Shown to the right of a list item, such as `7 fields` or `1 task stops`. */
 export function itemRemark(item: PlanItem): string {
   switch (item.verb) {
     case 'update':
@@ -150,7 +150,7 @@ export function itemRemark(item: PlanItem): string {
   }
 }
 
-/** As in `differs on node4`, or on which of several nodes a volume is. */
+/** For example, `differs on node4` or `on 2 nodes`. */
 function volumeRemark({ volume }: PlanItem): string {
   const on = (state: 'there' | 'differs'): readonly string[] =>
     volume?.nodes.flatMap((node) => (node.state === state ? [node.hostname] : [])) ?? []
@@ -161,7 +161,7 @@ function volumeRemark({ volume }: PlanItem): string {
   return there.length === 0 ? '' : there.length === 1 ? `on ${there.join('')}` : `on ${there.length} nodes`
 }
 
-/** The clause beside an item's title, as in `7 of 41 fields change; its 6 tasks restart`. */
+/** Shown next to an item's title, such as `7 of 41 fields change; its 6 tasks restart`. */
 export function itemClause(item: PlanItem): string {
   const { verb: does, kind } = item
   const tasks = formatPlural(item.tasks, 'task')
@@ -171,18 +171,18 @@ export function itemClause(item: PlanItem): string {
       const count = changedFields(item).length
       const fields = `${formatCount(count)} of ${formatPlural(item.fieldCount, 'field')} ${verb(count, 'change')}`
       if (kind !== 'service') return fields
-      if (count === 0) return `nothing differs; ${tasks} ${verb(item.tasks, 'start')} again`
+      if (count === 0) return `no changes; ${tasks} ${verb(item.tasks, 'start')} again`
       return `${fields}; ${item.restarts ? `its ${tasks} ${verb(item.tasks, 'restart')}` : 'no task restarts'}`
     }
     case 'create':
       return kind === 'service' ? `${tasks} ${verb(item.tasks, 'start')}` : 'does not exist yet'
     case 'remove':
-      return kind === 'service' ? `its ${tasks} ${verb(item.tasks, 'stop')}` : 'the files no longer have it'
+      return kind === 'service' ? `its ${tasks} ${verb(item.tasks, 'stop')}` : 'no longer in the files'
     case 'leave':
-      if (kind === 'volume') return 'what a node has under this name is used as it is'
+      if (kind === 'volume') return 'an existing volume with this name is reused unchanged'
       return item.fieldCount === 0
-        ? 'is as the files say'
-        : `${formatPlural(item.fieldCount, 'field')}, none differs`
+        ? 'matches the files'
+        : `${formatPlural(item.fieldCount, 'field')}, no changes`
     default:
       return assertNever(does)
   }

@@ -1,4 +1,3 @@
-// A template is offered with answers that fit the cluster.
 import { expect, it } from 'vitest'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 import { node, service } from '../../../../testing/renderer/apiFixtures.ts'
@@ -45,7 +44,7 @@ const ground = {
   services: [service({ stack: 'git', ports: [port(3000), port(3001)] })],
 }
 
-it('proposes a free name, free ports, the node with the most room and a new password', () => {
+it('defaults to an unused name, free ports, the node with the most disk space and a random password', () => {
   const form = proposedForm(git, ground)
   expect(form).toMatchObject({ stack: 'git-2', node: 'node2', port: 3002, values: { SSH: '3003' } })
   expect(form.values['pw']).toMatch(/^[A-Za-z0-9]{20}$/)
@@ -53,11 +52,11 @@ it('proposes a free name, free ports, the node with the most room and a new pass
   expect(formErrors(git, form, ground)).toEqual({})
 })
 
-it('places what talks to the engine on managers', () => {
+it('offers only managers for a template that needs the Docker API', () => {
   expect(nodesFor('manager', ground).map(({ hostname }) => hostname)).toEqual(['node1'])
 })
 
-it('names what is wrong at its field, and asks for no port beside a domain', () => {
+it('reports errors by field, and does not require a port with a domain', () => {
   const form = { ...proposedForm(git, ground), stack: 'git', port: 3000, node: '' }
   const wrong = { ...form, values: { SSH: '70000', pw: '' } }
   expect(Object.keys(formErrors(git, wrong, ground)).sort()).toEqual(['SSH', 'node', 'port', 'pw', 'stack'])

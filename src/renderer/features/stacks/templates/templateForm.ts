@@ -1,5 +1,5 @@
-// The answers that a template is offered with: a free name, free ports, the node with the most room, new passwords. Pure but for
-// those passwords.
+// Validation and defaults for the template form: an unused name, free ports, the node with the most free disk
+// space, and random passwords.
 import { usualDomain } from '../../../../shared/apps/newAppDefaults.ts'
 import { domainName } from '../../../../shared/model/proxy.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -7,14 +7,14 @@ import type { Service } from '../../../../shared/model/service.ts'
 import { stackName } from '../../../../shared/model/stack.ts'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 
-/** Names a template among those of all catalogues. */
+/** Unique across all catalogs. */
 export const templateKey = ({ catalogue, id }: Pick<TemplateEntry, 'catalogue' | 'id'>): string =>
   catalogue === '' ? id : `${catalogue}#${id}`
 
 export interface Ground {
   readonly nodes: readonly SwarmNode[]
   readonly services: ReadonlyArray<Pick<Service, 'ports' | 'stack' | 'image' | 'labels'>>
-  /** Bytes by the id of the node; those that were not measured are left out. */
+  /** Free bytes by node ID. Omits nodes without metrics. */
   readonly freeDisk: ReadonlyMap<string, number>
 }
 
@@ -22,13 +22,13 @@ export interface TemplateForm {
   readonly stack: string
   readonly domain: string
   readonly node: string
-  /** Whether it is reached by a port, too; without a domain it always is. */
+  /** Whether to publish a port in addition to the domain. Without a domain, a port is always published. */
   readonly isPublished: boolean
   readonly port: number | string
   readonly values: Readonly<Record<string, string>>
 }
 
-/** The nodes that can keep its data, the one with the most free disk first. */
+/** Sorted by free disk space, largest first. */
 export const nodesFor = (
   place: TemplateEntry['place'],
   { nodes, freeDisk }: Pick<Ground, 'nodes' | 'freeDisk'>,
@@ -75,7 +75,7 @@ export function proposedForm(template: TemplateEntry, ground: Ground): TemplateF
   }
 }
 
-/** Why a template cannot be filled in yet, by field. */
+/** Returns error messages by field. */
 export function formErrors(
   template: TemplateEntry,
   form: TemplateForm,
@@ -86,11 +86,11 @@ export function formErrors(
   const name = stackName.safeParse(form.stack)
   if (!name.success) errors['stack'] = name.error.issues[0]?.message ?? 'Enter a name.'
   else if (services.some(({ stack }) => stack === name.data))
-    errors['stack'] = `There is a stack ${name.data} already.`
+    errors['stack'] = `A stack named ${name.data} already exists.`
   const domain = domainName.safeParse(form.domain)
   if (!domain.success) errors['domain'] = domain.error.issues[0]?.message ?? 'Enter a domain.'
   if (template.place !== null && form.node === '') errors['node'] = 'Choose a node.'
-  // Each port that is right is taken for the fields after it.
+  // Reserves each valid port, so that later fields cannot reuse it.
   const portProblem = (given: number | string): string | null => {
     const port = Number(given)
     if (!(port >= 1 && port <= 65_535)) return 'Enter a port from 1 to 65535.'
@@ -115,12 +115,12 @@ export const isReachedByPort = ({ site }: TemplateEntry, { domain, isPublished }
 
 const letters = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789'
 
-/** 20 characters of an alphabet without look-alikes: some 116 bits. */
+/** 20 characters without look-alikes, or about 116 bits. */
 export function randomPassword(): string {
   const found: string[] = []
   while (found.length < 20) {
     const [byte = 0] = crypto.getRandomValues(new Uint8Array(1))
-    // Bytes past the last whole round would favour the first letters.
+    // Reject high bytes to avoid modulo bias.
     if (byte < letters.length * 4) found.push(letters[byte % letters.length] ?? '')
   }
   return found.join('')

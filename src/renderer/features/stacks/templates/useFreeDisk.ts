@@ -1,8 +1,7 @@
-// What is free on the disks of the nodes.
 import { useMemo } from 'react'
 import { useFigures } from '../../../api/figures.ts'
 
-/** Bytes by the id of each node that was measured. */
+/** Free bytes by node ID. Omits nodes without metrics. */
 export function useFreeDisk(): ReadonlyMap<string, number> {
   const { nodes } = useFigures()
   return useMemo(

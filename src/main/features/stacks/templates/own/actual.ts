@@ -1,4 +1,3 @@
-// Actual Budget.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

@@ -1,4 +1,3 @@
-// AdGuard Home.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

@@ -1,4 +1,4 @@
-// A job that runs on a schedule: a container that sleeps between runs, so that the swarm itself needs no scheduler.
+// The container runs its own cron daemon, so the swarm needs no scheduler.
 import { pinnedImage } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

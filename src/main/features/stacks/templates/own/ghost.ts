@@ -1,4 +1,4 @@
-// Ghost, with MySQL, the only database that it supports. It reads its password from a variable only.
+// Ghost supports only MySQL, and reads the database password only from an environment variable.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

@@ -1,4 +1,4 @@
-// Gitea, with PostgreSQL. Git reaches it over https, and over SSH on a port of its own.
+// Gitea with PostgreSQL. Serves Git over HTTPS, and over SSH on a separate port.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

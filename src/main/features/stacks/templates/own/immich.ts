@@ -1,4 +1,4 @@
-// Immich, with the PostgreSQL that its search needs.
+// Immich's search needs its own PostgreSQL image.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

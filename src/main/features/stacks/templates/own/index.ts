@@ -1,4 +1,4 @@
-// Swarmdeck's own templates, the most used first.
+// The built-in templates, most popular first.
 import { actual } from './actual.ts'
 import { adguardHome } from './adguardHome.ts'
 import { audiobookshelf } from './audiobookshelf.ts'

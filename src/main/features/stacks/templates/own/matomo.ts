@@ -1,4 +1,4 @@
-// Matomo, with MariaDB. Its first page asks for the database: the fields are filled in.
+// Matomo with MariaDB. The environment variables prefill the installer's database fields.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

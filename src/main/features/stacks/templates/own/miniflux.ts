@@ -1,4 +1,4 @@
-// Miniflux, with PostgreSQL. The address of the database holds its password, so it is made from a variable.
+// The database password is part of Miniflux's connection URL, so it is a variable instead of a secret.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

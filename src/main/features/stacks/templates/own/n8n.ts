@@ -1,4 +1,4 @@
-// n8n. Its key opens the logins that are saved in it, so it is a secret of the swarm.
+// n8n's encryption key protects all saved credentials, so it is a Swarm secret.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

@@ -1,4 +1,4 @@
-// Navidrome. Music comes into its volume, or into a share that takes the place of it.
+// Users add music to the `music` volume, or replace it with a network share.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

@@ -1,4 +1,4 @@
-// Nextcloud, with PostgreSQL, Redis for its locks, and its background jobs.
+// Nextcloud with PostgreSQL, Redis for file locking, and a cron service for background jobs.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

@@ -1,4 +1,3 @@
-// ntfy.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

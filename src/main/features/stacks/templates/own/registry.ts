@@ -1,4 +1,4 @@
-// A registry of one’s own for images, with a login. Docker reaches it over https only.
+// A private, password-protected image registry. It needs a domain because Docker requires HTTPS.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

@@ -1,4 +1,4 @@
-// Syncthing. Devices find each other by its port 22000.
+// Syncthing devices connect to each other on port 22000.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

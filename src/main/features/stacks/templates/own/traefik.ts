@@ -1,4 +1,4 @@
-// Traefik as the way in, with certificates of Let’s Encrypt; other stacks join its network and set labels.
+// Traefik as a reverse proxy with Let's Encrypt certificates. Other stacks join its network and set labels.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { READ_TIMEOUT_ARGS } from '../../../../../shared/apps/proxyService.ts'
 import { ownTemplate } from '../ownTemplate.ts'

@@ -1,4 +1,4 @@
-// Vaultwarden. Browsers only open its vault over https.
+// Vaultwarden needs a domain because its web vault works only over HTTPS.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 

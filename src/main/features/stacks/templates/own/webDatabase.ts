@@ -1,4 +1,4 @@
-// A web server in front, a database behind on a network of its own, its password a secret.
+// A starter stack: a web server, and a database on an internal network with its password in a secret.
 import { pinnedImage } from '../../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
