@@ -5,7 +5,7 @@ import type { FakeMachine } from '../engine/machinesApi.ts'
 
 const folder = join(import.meta.dirname, '../data')
 const read = (...path: readonly string[]): string => readFileSync(join(folder, ...path), 'utf8')
-/** As read from a manager of the swarm with this id. */
+/** A recorded manager certificate and the swarm ID that it contains. */
 const ours = { swarmId: 'yk86uy2rbzbn24ii5jo02bdqy', said: linesOf('debian12Manager.txt') }
 const foreign = read('raft', 'locked-node.crt').replaceAll(/^/gm, 'certificate ')
 
@@ -19,7 +19,7 @@ export function matchCertificate(machines: Iterable<FakeMachine>): void {
   for (const machine of machines) machine.newSwarmId = ours.swarmId
 }
 
-/** Its engine starts again and is locked; root may read the certificate there. */
+/** Simulates a Docker restart that leaves the node locked, with a certificate that root can read. */
 export function restartLocked(machine: FakeMachine): void {
   const certificate = machine.swarm?.id === ours.swarmId ? ours.said : foreign
   Object.assign(machine, {

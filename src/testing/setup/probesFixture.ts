@@ -1,4 +1,4 @@
-// For tests: machines as a check would find them, and probes that find just that.
+// Fake probes and sample server facts.
 import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup.ts'
 import {
   sampleFacts,
@@ -9,7 +9,7 @@ import type { Host } from '../../main/core/hosts/host.ts'
 import type { Probes } from '../../main/features/setup/probe/probes.ts'
 import type { ReachMachine } from '../../main/features/nodes/network/reachAll.ts'
 
-/** A sound machine with Docker and in no swarm. */
+/** A healthy server that has Docker and is not in a swarm. */
 export const soundFacts = (
   hostname: string,
   address: string,
@@ -26,15 +26,15 @@ export const soundFacts = (
 export { finding, reachProbe }
 
 export interface FakeProbes extends Probes {
-  /** The machines that were looked at, in order; `reach` for who reaches whom. */
+  /** The inspected server IDs in order, with `reach` for each connectivity test. */
   readonly asked: string[]
-  /** What was last asked about who reaches whom. */
+  /** The servers passed to the last connectivity test. */
   readonly reached: () => readonly ReachMachine[]
 }
 
 /**
- * @param look what one machine looks like; rejecting is a fault of the probe itself
- * @param trouble what is found between two machines where it is not open
+ * @param inspect returns a server's result. Reject to simulate a failure of the probe itself.
+ * @param overrideProbe returns the result for a port, or null if the port is open
  */
 export function fakeProbes(
   look: (
@@ -50,7 +50,7 @@ export function fakeProbes(
     reached: () => reached,
     machine: async ({ machineId, host, onStep }, signal) => {
       asked.push(machineId)
-      onStep('Looking at Docker')
+      onStep('Checking Docker')
       const found = await look(machineId, host)
       signal.throwIfAborted()
       return found

@@ -1,4 +1,4 @@
-// For tests: the set-up room of one run of the program, on fake machines and a real database; it can be killed at any write.
+// Runs the setup feature with fake servers and a real database. It can simulate a crash at any write.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,25 +26,24 @@ import { Setups } from '../../main/features/setup/setups.ts'
 
 export const caller = { via: 'desktop', user: 'ana' } as const
 
-/** Dies at the n-th write of a set-up from now on: before it is written, or right after. */
+/** Crashes just before or after the nth setup write from now. */
 export interface Death {
   readonly at: number
   readonly when: 'before' | 'after'
 }
 
-/** A program in which set-ups run, on these machines or on real ones. */
+/** An app instance that runs setups on fake or real servers. */
 export interface Program {
   readonly setups: Setups
   readonly operations: Operations
   readonly store: Store
-  /** Killed or closed: nothing that it had begun goes on. */
+  /** True once the instance has crashed or closed and its work has stopped. */
   isDead(): boolean
 }
 
 export interface FakeProgram extends Program {
   readonly clusters: SetupParts['clusters']
   readonly links: ReturnType<typeof fakeNodeLinks>
-  /** From now on it dies at that write. */
   doom(death: Death): void
   close(): Promise<void>
 }
@@ -62,15 +61,14 @@ interface ProgramOptions {
   readonly gossipMs?: number
 }
 
-/** What one test plays on: machines, the program's folder, and every program that was opened on them. */
 export interface Playground {
   readonly machines: FakeMachines
   readonly folder: string
-  /** Opens the program, for the first time or again. */
+  /** Call again to simulate a restart. */
   readonly start: (options?: ProgramOptions) => Promise<FakeProgram>
 }
 
-/** `m1`, `m2`, … and an empty folder, until the test ends. */
+/** Creates servers `m1`, `m2`, … and an empty data folder. Both are cleaned up when the test ends. */
 export async function playground(machineCount: number): Promise<Playground> {
   const machines = await FakeMachines.of(machineCount)
   const folder = mkdtempSync(join(tmpdir(), 'setup-'))
@@ -93,7 +91,7 @@ export async function playground(machineCount: number): Promise<Playground> {
 
 const { signal } = new AbortController()
 
-/** By hand, on the machine itself. @returns its node in the swarm that m1 leads */
+/** Joins a server to m1's swarm without using a setup. */
 export async function joinByHand(
   { machines }: Playground,
   name: string,
@@ -107,7 +105,7 @@ export async function joinByHand(
   return node
 }
 
-/** The program with the swarm that m1 leads among its clusters. @param workers in it, too */
+/** Creates a swarm on m1 with the given workers, then starts the app with that swarm saved as a cluster. */
 export async function besideSwarm(
   ground: Playground,
   workers: readonly string[] = [],
@@ -154,7 +152,7 @@ async function openFakeProgram(
     remove: (id) => all.remove(id),
     savedAs: (endpoint) => all.savedAs(endpoint),
     elsewhere: (id, swarmId) => all.elsewhere(id, swarmId),
-    // Nothing is behind the addresses of these machines.
+    // The fake servers' addresses are not real.
     connect: () => {},
     disconnect: (id) => all.disconnect(id),
     engine: (id, signal) =>
@@ -164,13 +162,13 @@ async function openFakeProgram(
     table: {
       ...table,
       change: (id, patch) => {
-        if (dead) throw new Error('that program ended')
+        if (dead) throw new Error('the process has exited')
         writes += 1
         const dies = doom !== null && writes === doom.from + doom.at ? doom.when : null
         if (dies !== 'before') table.change(id, patch)
         if (dies === null) return
         dead = true
-        throw new Error('that program ended')
+        throw new Error('the process has exited')
       },
     },
     secrets: store.secrets,
@@ -221,13 +219,11 @@ async function openFakeProgram(
   }
 }
 
-/** The machine of this name, reached with the shared login. */
 export const shared = (name: string): SetupChoices['machines'][number] => ({
   id: name,
   way: { kind: 'shared', host: name },
 })
 
-/** Not checked yet. */
 export async function draftOf(
   { setups }: Program,
   names: readonly string[],
@@ -238,7 +234,7 @@ export async function draftOf(
   return id
 }
 
-/** A checked draft: the machines by name, the first so many of them managers. */
+/** The first `managers` servers become managers, and the rest workers. */
 export async function checkedDraft(
   program: Program,
   names: readonly string[],
@@ -259,14 +255,13 @@ export async function checkedDraft(
   return id
 }
 
-/** How a run ended. */
 export interface Ended {
   readonly id: string
   readonly setup: Setup
   readonly operation: Operation
 }
 
-/** Runs it, or goes on with it, to the end of it or of the program. @param gone machines that are given up */
+/** Starts or resumes a setup, and waits until it finishes or the app crashes. */
 export async function ran(program: Program, id: string, gone: readonly string[] = []): Promise<Ended> {
   return ended(program, await program.setups.session(id).runner.run(gone, caller), id)
 }
@@ -275,18 +270,18 @@ export async function undone(program: Program, id: string): Promise<Ended> {
   return ended(program, await program.setups.session(id).runner.undo(caller), id)
 }
 
-/** No longer than the test may take: closing the program ends it, too. */
+/** Deliberately long. The wait also ends when the test closes the app. */
 const longestMs = 1_800_000
 
 export async function ended(program: Program, begun: Operation, id: string): Promise<Ended> {
   const { setups, operations } = program
   await eventually(() => {
-    if (!program.isDead() && operations.get(begun.id).state === 'running') throw new Error('it still runs')
+    if (!program.isDead() && operations.get(begun.id).state === 'running')
+      throw new Error('the operation is still running')
   }, longestMs)
   return { id, setup: setups.get(id), operation: operations.get(begun.id) }
 }
 
-/** The step about this machine, or with this beginning. */
 export function stepOf({ operation }: Pick<Ended, 'operation'>, words: string): OperationStep {
   const step = operation.steps.find(({ title }) => title.includes(words))
   if (step === undefined)

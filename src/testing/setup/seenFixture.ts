@@ -1,4 +1,4 @@
-// For tests: a machine that was read from a fixture, with an engine that answers or does not.
+// Builds inspection results from sample script output and a fake Docker response.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AppError, type ErrorCode } from '../../shared/errors.ts'
@@ -63,7 +63,7 @@ export const answering = (words: EngineWords = {}): EngineAnswer => ({
   },
 })
 
-/** @param engine without one it has not been asked: nothing runs there */
+/** @param engine defaults to a server without Docker */
 export function seenOn(name: FixtureName, engine: EngineAnswer = failing('docker.notFound')): Seen {
   const file = join(import.meta.dirname, '../data/machines', `${name}.txt`)
   const reading = withEngine(parseMachine(readFileSync(file, 'utf8')), engine)

@@ -1,22 +1,22 @@
-// Adding machines to a swarm, and taking them out again, as actions: previewed, audited and followed like any other.
+// Adding and removing servers are actions, so they get a preview, an audit entry and progress tracking.
 import { consequence, listed } from '../../core/actions/consequence.ts'
 import { defineAction } from '../../core/actions/define.ts'
 import type { SetupTools } from './tools.ts'
 
 const addMachines = defineAction<'swarm.addMachines', SetupTools>({
-  // Docker may be missing on the machine that the connection leads to: the run installs it.
+  // The connection's server may not have Docker yet. The run installs it.
   needsEngine: false,
   preview: async ({ setup, without }, { tools }) => {
     const { name, isNew, machines, steps } = tools.setup(setup).planned(without)
     return {
       title: isNew ? `Create ${name}?` : `Add ${listed(machines)} to ${name}?`,
-      intro: 'Steps that are done already are skipped.',
+      intro: 'Completed steps are skipped.',
       consequences: steps.map(({ title }) => consequence('ok', `${title}.`)),
       commands: steps.flatMap(({ commands }) => commands),
-      confirm: machines.length === 1 ? 'Set up 1 machine' : `Set up ${machines.length} machines`,
+      confirm: machines.length === 1 ? 'Set up 1 server' : `Set up ${machines.length} servers`,
       destructive: false,
       typedName: null,
-      note: 'It can be stopped, resumed and undone.',
+      note: 'You can stop, resume or undo the setup.',
     }
   },
   run: async ({ setup, without }, { tools }) => tools.setup(setup).add(without, tools.connection.id),
@@ -27,15 +27,13 @@ const removeMachines = defineAction<'swarm.removeMachines', SetupTools>({
   preview: async ({ setup }, { tools }) => {
     const names = tools.setup(setup).removing()
     return {
-      title: `Remove ${listed(names)} from the swarm again?`,
+      title: `Remove ${listed(names)} from the swarm?`,
       intro: '',
-      consequences: names.map((name) =>
-        consequence('bad', `${name} leaves the swarm.`, 'Its tasks end there.'),
-      ),
-      confirm: names.length === 1 ? `Remove ${names[0] ?? ''}` : `Remove ${names.length} machines`,
+      consequences: names.map((name) => consequence('bad', `${name} leaves the swarm.`, 'Its tasks stop.')),
+      confirm: names.length === 1 ? `Remove ${names[0] ?? ''}` : `Remove ${names.length} servers`,
       destructive: true,
       typedName: null,
-      note: 'What was installed on the machines stays.',
+      note: 'Software installed on the servers is not removed.',
     }
   },
   run: async ({ setup }, { tools }) => tools.setup(setup).remove(),

@@ -1,4 +1,4 @@
-// Passwords and passphrases of a draft: taken out of what the user sends, kept sealed, and given back to links only.
+// Extracts passwords and passphrases from a draft and stores them encrypted. Only connections read them back.
 import { isDeepStrictEqual } from 'node:util'
 import { sudoHop, type Endpoint, type SshAuth } from '../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup.ts'
@@ -9,7 +9,7 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 export interface SplitChoices {
   /** Every password and passphrase is null. */
   readonly choices: SetupChoices
-  /** What was in them; `machineId` null is the shared login. */
+  /** The extracted secrets. A null `machineId` means the shared login. */
   readonly secrets: ReadonlyArray<{
     readonly machineId: string | null
     readonly hop: number
@@ -17,11 +17,10 @@ export interface SplitChoices {
   }>
 }
 
-/** The shared login as an endpoint, so that its hops count as everywhere; the host is each machine's own. */
+/** Wraps the shared login in an endpoint with a placeholder host, so that its hops are numbered as usual. */
 const sharedEndpoint = (choices: SetupChoices): Endpoint =>
   machineEndpoint({ id: 'shared', way: { kind: 'shared', host: 'shared' } }, choices.shared)
 
-/** Separates choices from the secrets inside them. Pure. */
 export function splitChoices(given: SetupChoices): SplitChoices {
   const secrets: Array<SplitChoices['secrets'][number]> = []
   const take = (machineId: string | null, endpoint: Endpoint): Endpoint => {
@@ -48,7 +47,7 @@ export function splitChoices(given: SetupChoices): SplitChoices {
   }
 }
 
-/** Keeps what was given, and forgets what belonged to machines and logins that are no longer meant. */
+/** Also deletes the secrets of servers and logins that were removed or changed. */
 export async function keepSecrets(
   secrets: Secrets,
   id: string,
@@ -71,19 +70,19 @@ export async function keepSecrets(
         machineEndpoint(now, choices.shared),
       )
   }
-  // Own ones last: the shared login's take the place of what its machines had.
+  // Save per-server secrets last, because saving a shared secret deletes them.
   for (const each of given) if (each.machineId === null) await keepSecret(secrets, id, choices, each)
   for (const each of given) if (each.machineId !== null) await keepSecret(secrets, id, choices, each)
 }
 
-/** Keeps one secret; the shared login's (`machineId` null) for every machine that shares it. */
+/** If `machineId` is null, the secret applies to every server that uses the shared login. */
 export async function keepSecret(
   secrets: Secrets,
   id: string,
   choices: SetupChoices,
   { machineId, hop, secret }: SplitChoices['secrets'][number],
 ): Promise<void> {
-  // What a machine was given back of an earlier run comes before the shared login, and is older than this.
+  // A per-server secret restored from an earlier run would take precedence over this newer one.
   if (machineId === null) {
     for (const machine of choices.machines)
       if (machine.way.kind === 'shared') secrets.forget(owners.setup(id, machine.id), hop)
@@ -91,7 +90,7 @@ export async function keepSecret(
   await secrets.keep(owners.setup(id, machineId), hop, secret)
 }
 
-/** What a link to this machine is given: its own secrets before those of the shared login. */
+/** A server's own secrets take precedence over those of the shared login. */
 export function secretsOf(
   secrets: Secrets,
   id: string,
@@ -107,7 +106,7 @@ export function secretsOf(
   }
 }
 
-/** Machines that ask for a password which is not there. A passphrase is only missed once the key turns out to need it. */
+/** Covers only passwords. Whether a key needs a passphrase is not known until the key is used. */
 export function machinesWithoutSecret(secrets: Secrets, id: string, choices: SetupChoices): string[] {
   return choices.machines
     .filter((machine) => {
@@ -118,7 +117,7 @@ export function machinesWithoutSecret(secrets: Secrets, id: string, choices: Set
     .map((machine) => machine.id)
 }
 
-/** The endpoint with its secrets back in it, to save it as a connection. */
+/** Puts the secrets back into an endpoint, so that it can be saved as a connection. */
 export function endpointWithSecrets(endpoint: Endpoint, { hops, sudo = null }: EndpointSecrets): Endpoint {
   if (endpoint.kind === 'local') return { ...endpoint, sudoPassword: sudo }
   if (endpoint.kind !== 'ssh') return endpoint

@@ -1,5 +1,4 @@
-// The rules of a draft beyond what its schema says: every machine once, plans only for machines that are there, a name
-// that can be saved. Pure.
+// Draft validation that the schema cannot express: unique servers, valid server references and an unused name.
 import { AppError } from '../../../shared/errors.ts'
 import { connectionName, type Endpoint } from '../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupChoices } from '../../../shared/model/setup.ts'
@@ -8,18 +7,17 @@ import { hopsOf } from '../../core/store/endpointSecrets.ts'
 
 export type ChoicesPatch = Partial<SetupChoices>
 
-/** What else the program knows that a draft must not collide with. */
 export interface Surroundings {
   readonly kind: 'new' | 'join'
-  /** Names of saved connections, without the one that this set-up made or joins. */
+  /** Names of saved connections, except the one that this setup created or joins. */
   readonly takenNames: readonly string[]
-  /** Machines that cannot be taken out now, with their names: the run has taken them into the swarm. */
+  /** Server names by ID. These servers are already in the swarm and cannot be removed from the draft. */
   readonly inside: ReadonlyMap<string, string>
 }
 
 /**
- * The choices with what is given replaced. Plans and acceptances of machines that were taken out go with them.
- * Errors: `input.invalid` at its field, as in `choices.machines.2.way.host`.
+ * Also drops the plans and accepted findings of removed servers.
+ * Throws `input.invalid` with a field path such as `choices.machines.2.way.host`.
  */
 export function changedChoices(
   before: SetupChoices,
@@ -36,11 +34,11 @@ export function changedChoices(
   const ids = new Set(merged.machines.map(({ id }) => id))
   const strangePlan = Object.keys(patch.plans ?? {}).find((id) => !ids.has(id))
   if (strangePlan !== undefined) {
-    throw invalid(`There is no machine ${strangePlan} in this set-up.`, `choices.plans.${strangePlan}`)
+    throw invalid(`Server ${strangePlan} is not part of this setup.`, `choices.plans.${strangePlan}`)
   }
   const strangeAccepted = (patch.accepted ?? []).findIndex((each) => !ids.has(machineOf(each)))
   if (strangeAccepted >= 0) {
-    throw invalid('That machine is not in this set-up.', `choices.accepted.${strangeAccepted}`)
+    throw invalid('That server is not part of this setup.', `choices.accepted.${strangeAccepted}`)
   }
   return {
     ...merged,
@@ -50,13 +48,13 @@ export function changedChoices(
   }
 }
 
-/** `machineId/about` → machineId; an id may hold a slash itself. */
+/** Extracts the ID from `machineId/about`. The ID itself may contain a slash. */
 const machineOf = (accepted: string): string => accepted.slice(0, accepted.lastIndexOf('/'))
 
 function checkName(name: string, taken: readonly string[]): void {
   const parsed = connectionName.safeParse(name)
   if (!parsed.success) {
-    throw invalid(parsed.error.issues[0]?.message ?? 'That is no name for a connection.', 'choices.name')
+    throw invalid(parsed.error.issues[0]?.message ?? 'Enter a valid connection name.', 'choices.name')
   }
   if (taken.some((each) => each.toLowerCase() === name.toLowerCase())) {
     throw invalid(`Another connection is named ${name}.`, 'choices.name')
@@ -68,8 +66,8 @@ function checkMachines({ machines, shared }: SetupChoices): void {
   const places = new Map<string, number>()
   for (const [index, machine] of machines.entries()) {
     const field = `choices.machines.${index}`
-    if (ids.has(machine.id)) throw invalid('Another machine has that id.', `${field}.id`)
-    if (machine.id.startsWith('node:')) throw invalid('An id cannot begin with node: here.', `${field}.id`)
+    if (ids.has(machine.id)) throw invalid('Another server has that ID.', `${field}.id`)
+    if (machine.id.startsWith('node:')) throw invalid('A server ID cannot start with “node:”.', `${field}.id`)
     ids.add(machine.id)
     const endpoint = machineEndpoint(machine, shared)
     const place = machinePlace(endpoint)
@@ -77,7 +75,7 @@ function checkMachines({ machines, shared }: SetupChoices): void {
     if (twin !== undefined) {
       const { kind } = machine.way
       const at = kind === 'local' ? 'way.socket' : kind === 'own' ? 'way.endpoint.host' : 'way.host'
-      throw invalid(`${nameOf(endpoint)} is in the list already, as machine ${twin + 1}.`, `${field}.${at}`)
+      throw invalid(`${nameOf(endpoint)} is already in the list as server ${twin + 1}.`, `${field}.${at}`)
     }
     places.set(place, index)
   }
@@ -89,7 +87,7 @@ function checkImage({ verifyImage }: SetupChoices): void {
   if (issue !== undefined) throw invalid(issue.message, 'choices.verifyImage')
 }
 
-/** Equal for two endpoints that end on the same machine; as which login makes no difference here. */
+/** Endpoints that lead to the same server have the same key, regardless of the user name. */
 export function machinePlace(endpoint: Endpoint): string {
   if (endpoint.kind === 'local') return `local ${endpoint.socket}`
   const [target, ...jump] = hopsOf(endpoint)
@@ -98,7 +96,7 @@ export function machinePlace(endpoint: Endpoint): string {
     .join(' ')
 }
 
-const nameOf = (endpoint: Endpoint): string => (endpoint.kind === 'ssh' ? endpoint.host : 'This machine')
+const nameOf = (endpoint: Endpoint): string => (endpoint.kind === 'ssh' ? endpoint.host : 'This computer')
 
 function refuseLost(before: SetupChoices, after: SetupChoices, inside: ReadonlyMap<string, string>): void {
   for (const { id } of before.machines) {
@@ -106,10 +104,10 @@ function refuseLost(before: SetupChoices, after: SetupChoices, inside: ReadonlyM
     if (name === undefined || after.machines.some((machine) => machine.id === id)) continue
     throw new AppError(
       'input.invalid',
-      `${name} is in the swarm, or counts among its managers: it cannot be taken out now.`,
+      `${name} cannot be removed because it has joined the swarm or counts as one of its managers.`,
       {
         field: 'choices.machines',
-        hint: 'If it is gone for good, go on without it. Or undo the run.',
+        hint: 'If it is permanently unavailable, continue without it. Otherwise, undo the setup.',
       },
     )
   }

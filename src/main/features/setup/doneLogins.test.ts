@@ -1,4 +1,3 @@
-// What a set-up that is done still holds: no password of any machine, and the unlock key until its user forgets it.
 import { beforeEach, expect, it } from 'vitest'
 import { nodeLinkTable } from '../../core/nodeLinks/nodeLinkTable.ts'
 import { owners } from '../../core/store/secrets.ts'
@@ -31,7 +30,7 @@ const done = async (): Promise<string> => {
 }
 const held = (id: string, machineId: string | null) => program.store.secrets.one(owners.setup(id, machineId))
 
-/** As the real links keep what they are told to remember. */
+/** Stores the node connections as the real implementation would. */
 async function keepLinks(user = 'ops'): Promise<void> {
   const table = nodeLinkTable(program.store.database)
   for (const [connectionId, node, { endpoint, secrets }] of program.links.remembered) {
@@ -41,7 +40,7 @@ async function keepLinks(user = 'ops'): Promise<void> {
   }
 }
 
-it('The passwords go once the connection and the links to the nodes have their own', async () => {
+it('deletes the passwords once the cluster and node connections have their own copies', async () => {
   const id = await done()
   expect([held(id, null), held(id, 'm1')]).toEqual([null, null])
   const { connectionId } = program.setups.get(id)
@@ -52,7 +51,7 @@ it('The passwords go once the connection and the links to the nodes have their o
   ])
 })
 
-it('Taking it back borrows them from the links, and keeps them until a new one is given for all', async () => {
+it('restores the passwords on undo and keeps them until a new shared password is entered', async () => {
   const id = await done()
   await keepLinks()
   expect((await undone(program, id)).setup).toMatchObject({ state: 'undone', secretsMissing: [] })
@@ -61,14 +60,14 @@ it('Taking it back borrows them from the links, and keeps them until a new one i
   expect([held(id, null), held(id, 'm1'), held(id, 'm2')]).toEqual(['battery staple', null, null])
 })
 
-it('The password of another login, given for the node since, is not borrowed', async () => {
+it('does not restore a password if the node now uses a different login', async () => {
   const id = await done()
   await keepLinks('deploy')
   await undone(program, id)
   expect([held(id, 'm1'), held(id, 'm2')]).toEqual([null, null])
 })
 
-it('Those that an earlier release kept are forgotten at the start', async () => {
+it('deletes passwords left by an earlier release at startup', async () => {
   const id = await done()
   await program.store.secrets.keep(owners.setup(id, null), 0, 'correct horse')
   await program.close()
@@ -76,7 +75,7 @@ it('Those that an earlier release kept are forgotten at the start', async () => 
   expect(held(id, null)).toBeNull()
 })
 
-it('It stands in the list while it holds the unlock key of its swarm, and can be forgotten with it', async () => {
+it('lists a finished setup while it stores the unlock key, and deletes the key with the setup', async () => {
   const id = await done()
   expect(program.setups.list()).toEqual([])
   await program.store.secrets.keep(owners.setupSwarm(id), 0, 'SWMKEY-1-abc')

@@ -1,12 +1,12 @@
-// Passwords and passphrases of a set-up that is done. The saved connection and the links to its nodes have copies of their own by
-// then, so it keeps none; it borrows them back from the links where its user has it work on the machines once more.
+// A finished setup stores no passwords or passphrases, because the saved connection and the node connections
+// have their own copies. The setup copies them back if it needs the servers again.
 import { machineEndpoint, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hopsOf, keepsSecret } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
 import type { SetupDocument } from './setupDocument.ts'
 import type { SetupParts } from './setupParts.ts'
 
-/** Forgets them once it is done; the unlock key of its swarm stays. A failure is logged: the next start tries again. */
+/** Keeps the swarm's unlock key. A failure is logged, and the deletion is retried at the next startup. */
 export function forgetLogins(
   { secrets, log }: Pick<SetupParts, 'secrets' | 'log'>,
   { id, choices, ended }: SetupDocument,
@@ -16,11 +16,11 @@ export function forgetLogins(
     for (const machineId of [null, ...choices.machines.map((machine) => machine.id)])
       secrets.forgetAll(owners.setup(id, machineId))
   } catch (error) {
-    log('warn', 'The passwords of a set-up that is done could not be forgotten', { error: String(error) })
+    log('warn', 'Could not delete the passwords of a finished setup', { error: String(error) })
   }
 }
 
-/** Gives them back, before what is done is tried again or taken back. Errors: `store.failed`. */
+/** Call before rerunning or undoing a finished setup. Throws `store.failed`. */
 export function borrowLogins(
   { secrets, table }: Pick<SetupParts, 'secrets' | 'table'>,
   { id, connectionId, choices, ended, scene }: SetupDocument,
@@ -34,7 +34,7 @@ export function borrowLogins(
   }
   for (const machine of choices.machines) {
     const nodeId = scene?.nodeIds[machine.id]
-    // Its user may have given the node another login since.
+    // The node's login may have been changed since the setup.
     if (nodeId !== undefined && isSameLogin(machine, nodeId))
       secrets.copy(owners.node(connectionId, nodeId), owners.setup(id, machine.id))
   }

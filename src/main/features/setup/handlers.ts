@@ -1,4 +1,3 @@
-// Setting up machines: the draft, the check, and the actions that follow from them.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Setups } from './setups.ts'
 

@@ -1,4 +1,4 @@
-// Sets up machines and joins them to a swarm.
+// Sets up servers and joins them to a swarm.
 import type { RunAction } from '../../core/actions/accepted.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/define.ts'

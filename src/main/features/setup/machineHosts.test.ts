@@ -1,13 +1,12 @@
-// What a login asks is answered once with what the user gave, and never from what is kept.
 import { expect, it } from 'vitest'
 import type { OpenHost } from '../../core/hosts/host.ts'
 import { MachineHosts } from './machineHosts.ts'
 
-it('a one-time code answers one question of one login', async () => {
+it('uses a one-time code for only one login prompt', async () => {
   const askers: Parameters<OpenHost>[2][] = []
   const open: OpenHost = (_endpoint, _secrets, asker) => {
     askers.push(asker)
-    // Nothing runs there.
+    // This test runs no commands on the host.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return { close: async () => {} } as ReturnType<OpenHost>
   }
@@ -24,7 +23,7 @@ it('a one-time code answers one question of one login', async () => {
   const ask = askers[1]?.()
   const question = { host: 'fra-1', title: '', prompts: [{ text: 'Code', echo: true }] }
   expect(await ask?.(question)).toEqual(['123456'])
-  // It was wrong: the page asks again.
+  // A second prompt means that the code was wrong, so the page must ask for a new one.
   await expect(ask?.(question)).rejects.toMatchObject({
     code: 'ssh.secretNeeded',
     details: { isQuestion: true, wrong: true },

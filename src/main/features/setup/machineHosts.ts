@@ -1,4 +1,4 @@
-// The open ways to the machines of one set-up: kept from the check to the end of the run, so that nothing logs in twice.
+// Keeps a setup's server connections open from the check to the end of the run, to avoid repeated logins.
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
@@ -10,7 +10,7 @@ export interface Way {
   readonly secrets: EndpointSecrets
 }
 
-/** Nobody looks at a draft for so long: its links are closed; the next use opens them again. Milliseconds. */
+/** Idle connections are closed after this time and reopened on the next use. */
 const idleMs = 10 * 60_000
 
 export class MachineHosts {
@@ -18,18 +18,18 @@ export class MachineHosts {
   readonly #wayTo: (machineId: string) => Way
   readonly #isBusy: () => boolean
   readonly #open = new Map<string, { readonly host: Host; readonly way: string }>()
-  /** To questions of logins, such as for a one-time code; by machine. */
+  /** Answers to login prompts, such as one-time codes, by server ID. */
   readonly #answers = new Map<string, string>()
   #idle: NodeJS.Timeout | null = null
 
-  /** @param wayTo as the choices say now @param isBusy links in use are not closed */
+  /** @param isBusy while this returns true, the idle timeout does not close the connections */
   constructor(openHost: OpenHost, wayTo: (machineId: string) => Way, isBusy: () => boolean) {
     this.#openHost = openHost
     this.#wayTo = wayTo
     this.#isBusy = isBusy
   }
 
-  /** Opened anew where the login, its secret or the address is another one than before. */
+  /** Reconnects if the login, secret or address has changed. */
   host(machineId: string): Host {
     this.#rest()
     const way = this.#wayTo(machineId)
@@ -42,13 +42,12 @@ export class MachineHosts {
     return host
   }
 
-  /** The next login there answers with this what the machine asks; once, and kept nowhere. */
+  /** Sets the answer to the server's next login prompt. It is used once and never stored. */
   answer(machineId: string, text: string): void {
     this.drop((each) => each === machineId)
     this.#answers.set(machineId, text)
   }
 
-  /** Closes those of machines that are gone or reached another way now; answers which. */
   drop(isStale: (machineId: string) => boolean): void {
     for (const [machineId, { host }] of this.#open) {
       if (!isStale(machineId)) continue
@@ -72,7 +71,7 @@ export class MachineHosts {
       this.#answers.delete(machineId)
       if (answer !== undefined && prompts.length === 1) return [answer]
       const asked = prompts.map(({ text }) => text.replace(/[:\s]+$/, '')).join(', ')
-      throw new AppError('ssh.secretNeeded', `${host} asks again: “${asked}”.`, {
+      throw new AppError('ssh.secretNeeded', `${host} prompted again: “${asked}”.`, {
         details: { hop: 0, isQuestion: true, wrong: answer === undefined },
       })
     }

@@ -1,14 +1,13 @@
-// What the overlay networks of a run are made with, so that they fit the ways between the machines. Pure.
+// Matches the MTU of the setup's overlay networks to the network between the servers.
 import type { MachineCheck } from '../../../shared/model/setup.ts'
 import { mtuAt } from './probe/findings/network.ts'
 import type { RunScene } from './setupDocument.ts'
 
-/** What Docker takes for granted, in bytes. */
 const usualMtu = 1500
 
 /**
- * The smallest MTU of the ways between the machines; null where Docker's own idea of it fits.
- * @param advertised by machine: overlay packets leave by the interface that has this address
+ * Returns the smallest MTU among the servers, or null if Docker's default fits.
+ * @param advertised address by server ID. Overlay packets leave through the interface with this address.
  */
 export function smallMtu(
   checks: readonly MachineCheck[],
@@ -22,6 +21,6 @@ export function smallMtu(
   return least < usualMtu ? least : null
 }
 
-/** Driver options of POST /networks/create. The overlay driver takes its own overhead off the MTU that is named. */
+/** Driver options for POST /networks/create. The overlay driver subtracts its overhead from this MTU. */
 export const overlayOptions = ({ mtu }: Pick<RunScene, 'mtu'>): Readonly<Record<string, string>> =>
   mtu === null ? {} : { 'com.docker.network.driver.mtu': String(mtu) }

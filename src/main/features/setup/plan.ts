@@ -1,5 +1,5 @@
-// The steps from machines to a verified swarm, in the order they are shown, each with those it needs and the docker commands it
-// amounts to. Tokens are masked, always. Pure.
+// Plans the setup steps in display order, with their dependencies and equivalent Docker commands. Join tokens
+// are always masked.
 import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
 import type { Repair, SetupStep } from '../../../shared/model/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
@@ -9,14 +9,14 @@ import type { RunScene, SceneMachine } from './setupDocument.ts'
 export interface PlannedStep extends SetupStep {
   readonly id: string
   readonly kind: 'prepare' | 'preflight' | 'init' | 'leaveOut' | 'join' | 'verify' | 'lock'
-  /** Ids of the steps that must be done before. */
+  /** IDs of the steps that must finish first. */
   readonly needs: readonly string[]
 }
 
-/** On what a run makes in the swarm, so that it is known again after a crash. */
+/** Labels the objects that a run creates, so that it can recognize them after a crash. */
 export const setupLabel = 'swarmdeck.setup'
 
-/** Managers join one after the other; workers need the swarm only, and join side by side. */
+/** Managers join one at a time. Workers join in parallel as soon as the swarm exists. */
 export function planOf(
   scene: RunScene,
   repairs: readonly Repair[] = [],
@@ -29,7 +29,7 @@ export function planOf(
     steps.push(step)
     return step.id
   }
-  // Side by side on all machines; on one machine one after the other, for two package managers at once would spoil each other.
+  // Fixes run in parallel across servers but in sequence on each one, because package managers would conflict.
   const prepared = new Map<string, string>()
   for (const { id, machineId, title, commands } of repairs) {
     const before = prepared.get(machineId)
@@ -40,7 +40,7 @@ export function planOf(
     id: 'preflight',
     kind: 'preflight',
     machineId: null,
-    title: 'Check all machines',
+    title: 'Check all servers',
     commands: ['docker info', ...(scene.kind === 'join' ? ['docker node ls'] : [])],
     needs: [...prepared.values()],
   })
@@ -61,7 +61,7 @@ export function planOf(
       id: `leaveOut:${id}`,
       kind: 'leaveOut',
       machineId: id,
-      title: `Go on without ${name}`,
+      title: `Continue without ${name}`,
       commands: [shellLine(['docker', 'node', 'rm', '--force', name])],
       needs: [before],
     })
@@ -96,19 +96,18 @@ export function planOf(
       machineId: null,
       title: 'Turn autolock on',
       commands: ['docker swarm update --autolock=true'],
-      // Once all managers are in; see run/autolock.ts.
+      // Must wait until all managers have joined. See run/autolock.ts.
       needs: [verified],
     })
   }
   return steps
 }
 
-/** Where Swarm has its own subnets unless told otherwise; named where only the size of the subnets was changed. */
 const usualPool = '10.0.0.0/8'
 const usualSize = 24
 const usualDataPort = 4789
 
-/** The pools to ask the engine for: a size alone means nothing to it. */
+/** Docker ignores a subnet size without a pool, so a custom size needs the default pool passed explicitly. */
 export function poolsOf({ addressPools, subnetSize }: RunScene['options']): readonly string[] {
   return addressPools.length === 0 && subnetSize !== usualSize ? [usualPool] : addressPools
 }
@@ -129,7 +128,7 @@ function initCommands({ options }: RunScene, { address }: SceneMachine): string[
   ]
 }
 
-/** @param manager where to join; empty where it is read when the time comes */
+/** @param manager the address to join, or empty if it is not known until the step runs */
 const joinCommands = ({ address }: SceneMachine, manager: string): string[] => [
   joinCommand(maskedToken, `${manager === '' ? 'MANAGER' : bracketed(manager)}:2377`, [
     '--advertise-addr',
@@ -137,10 +136,9 @@ const joinCommands = ({ address }: SceneMachine, manager: string): string[] => [
   ]),
 ]
 
-/** An IPv6 address before a port. */
 const bracketed = (address: string): string => (address.includes(':') ? `[${address}]` : address)
 
-/** What the overlay's test makes, and removes again. */
+/** The name of the temporary service and network that the overlay test creates. */
 export const verifyName = ({ setupId }: Pick<RunScene, 'setupId'>): string =>
   `swarmdeck-verify-${setupId.slice(0, 8)}`
 
@@ -158,6 +156,6 @@ function verifyCommands(scene: RunScene): string[] {
     `docker service create --name ${name} --mode global --endpoint-mode dnsrr --network ${name} ${shellLine([verifyImage])} httpd -f -p 8080 -h /tmp/w`,
     shellLine(['docker', 'service', 'rm', name]),
     shellLine(['docker', 'network', 'rm', name]),
-    '# only on a new node that no other one reaches: sudo systemctl restart docker',
+    '# only on a new node that the others cannot reach: sudo systemctl restart docker',
   ]
 }

@@ -1,12 +1,11 @@
-// What is told of machines that do not reach each other, and at which of them.
 import { describe, expect, it } from 'vitest'
 import { reachProbe } from '../../../testing/setup/probesFixture.ts'
 import { reachFindings } from './reachFindings.ts'
 
-describe('who does not reach whom', () => {
+describe('connectivity findings', () => {
   const nameOf = (id: string): string => id.replace('node:', '')
 
-  it('is told at the sender, with the gravest reason and the remedies', () => {
+  it('reports a blocked port on the sender, with the most serious reason and the remedies', () => {
     const remedy = {
       id: 'r',
       machineId: 'b',
@@ -27,19 +26,19 @@ describe('who does not reach whom', () => {
     )
     expect(found.get('a')).toMatchObject({
       severity: 'blocking',
-      text: 'Does not reach b and c on 4789/udp, 2377/tcp',
-      reason: 'It could not join, or not stay a manager, without it.',
+      text: 'Cannot reach b and c on 4789/udp, 2377/tcp',
+      reason: 'The server needs this port to join the swarm or to remain a manager.',
       remedies: [remedy],
     })
     expect(found.get('b')?.severity).toBe('fine')
     expect(found.get('c')).toMatchObject({
       severity: 'warning',
-      text: 'Not tried whether it reaches a on 4789/udp',
+      text: 'Could not test the connection to a on 4789/udp',
       reason: 'There is no tool to listen with.',
     })
   })
 
-  it('names the program that has the port instead', () => {
+  it('names the process that is using the port', () => {
     const reason = 'nginx on b holds 2377/tcp already.'
     const found = reachFindings(
       ['a', 'b'],
@@ -52,16 +51,16 @@ describe('who does not reach whom', () => {
     expect(found.get('a')).toMatchObject({ severity: 'blocking', reason })
   })
 
-  it('is told at the new machine where a node of the swarm does not reach it', () => {
+  it('reports on the new server if an existing node cannot reach it', () => {
     const found = reachFindings(
       ['a'],
       [reachProbe('node:n1', 'a', 'data', { state: 'blocked' }), reachProbe('a', 'node:n1', 'data')],
       nameOf,
     )
-    expect(found.get('a')?.text).toBe('Is not reached by n1 on 4789/udp')
+    expect(found.get('a')?.text).toBe('Unreachable from n1 on 4789/udp')
   })
 
-  it('is not told before all was tried', () => {
+  it('reports nothing until all probes have finished', () => {
     expect(reachFindings(['a'], [reachProbe('a', 'b', 'data', { state: 'probing' })], nameOf).size).toBe(0)
   })
 })

@@ -1,18 +1,20 @@
-// What the probes of who reaches whom mean for each machine, as findings beside the others. Pure.
+// Turns connectivity probe results into one finding per server.
 import type { Finding, ReachPort, ReachProbe, Remedy } from '../../../shared/model/setup.ts'
 
 const why: Readonly<Record<ReachPort, string>> = {
-  manage: 'It could not join, or not stay a manager, without it.',
-  gossipTcp: 'Nodes would not learn of each other: overlay networks and the names of services would fail.',
-  gossipUdp: 'Nodes would not learn of each other: overlay networks and the names of services would fail.',
-  data: 'Overlay networks would lose packets between these two, without an error anywhere.',
+  manage: 'The server needs this port to join the swarm or to remain a manager.',
+  gossipTcp:
+    'Nodes use this port to discover each other. Without it, overlay networks and service discovery fail.',
+  gossipUdp:
+    'Nodes use this port to discover each other. Without it, overlay networks and service discovery fail.',
+  data: 'Overlay networks would silently drop packets between these servers.',
 }
-/** Gravest first. */
+/** Most serious first. */
 const order: readonly ReachPort[] = ['manage', 'data', 'gossipTcp', 'gossipUdp']
 
 /**
- * One finding for each of `machineIds` that has probes, once all probes have ended. It stands at the machine that sends;
- * where that one is in the swarm already, at the one that is not reached.
+ * Returns nothing until all probes have finished. A problem is reported on the sending server, or on the
+ * receiving server if the sender is an existing node.
  */
 export function reachFindings(
   machineIds: readonly string[],
@@ -54,12 +56,18 @@ function findingOf(id: string, probes: readonly ReachProbe[], nameOf: (id: strin
       ...base,
       severity: 'warning',
       text: inWords(id, unknown, nameOf)
-        .replace(/^Does not reach/, 'Not tried whether it reaches')
-        .replace(/^Is not reached/, 'Not tried whether it is reached'),
-      reason: first.reason === '' ? 'Nothing there could listen or send.' : first.reason,
+        .replace(/^Cannot reach/, 'Could not test the connection to')
+        .replace(/^Unreachable from/, 'Could not test the connection from'),
+      reason:
+        first.reason === '' ? 'The server has no tool that can send or receive test packets.' : first.reason,
     }
   }
-  return { ...base, severity: 'fine', text: 'Reaches the others, and they it', reason: '' }
+  return {
+    ...base,
+    severity: 'fine',
+    text: 'Connectivity with the other servers works in both directions',
+    reason: '',
+  }
 }
 
 function inWords(id: string, probes: readonly ReachProbe[], nameOf: (id: string) => string): string {
@@ -68,7 +76,7 @@ function inWords(id: string, probes: readonly ReachProbe[], nameOf: (id: string)
   const names = [...new Set(counted.map((probe) => nameOf(sent.length > 0 ? probe.to : probe.from)))]
   const ports = [...new Set(counted.map(({ label }) => label))]
   const whom = names.length > 2 ? `${names[0]} and ${names.length - 1} more` : names.join(' and ')
-  return `${sent.length > 0 ? 'Does not reach' : 'Is not reached by'} ${whom} on ${ports.join(', ')}`
+  return `${sent.length > 0 ? 'Cannot reach' : 'Unreachable from'} ${whom} on ${ports.join(', ')}`
 }
 
 function unique(remedies: readonly Remedy[]): Remedy[] {

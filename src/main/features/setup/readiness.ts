@@ -1,4 +1,4 @@
-// Whether a set-up can be run: what is missing, and where the user settles it. Pure.
+// Checks whether a setup is ready to run. Each error names the field that the user needs to fix.
 import { AppError } from '../../../shared/errors.ts'
 import type {
   Finding,
@@ -11,55 +11,48 @@ import type {
 import { isRepaired } from './repairs.ts'
 import type { RunScene, SceneMachine } from './setupDocument.ts'
 
-/** What is known when a plan is made. */
 export interface Known {
   readonly setupId: string
   readonly kind: 'new' | 'join'
-  /** Of the swarm that is joined. */
+  /** The connection to the existing swarm. */
   readonly connectionId: string | null
   readonly choices: SetupChoices
   readonly checks: readonly MachineCheck[]
-  /** The same without what shows side by side: roles are recommended by these, and who reaches whom follows from roles. */
+  /** `checks` without cross-server findings. Roles are recommended from these, since probes depend on roles. */
   readonly own: readonly MachineCheck[]
-  /** A check is under way. */
   readonly checking: boolean
   readonly reach: readonly ReachProbe[]
-  /** Nobody was there to try it with. */
+  /** True if there was no other server to test connectivity with. */
   readonly isAlone?: boolean
-  /** Managers and other nodes of the swarm that is joined; both 0 for a new one. */
+  /** Node counts of the existing swarm. Both are 0 for a new swarm. */
   readonly existing: { readonly managers: number; readonly workers: number }
   readonly secretsMissing: readonly string[]
   /** Names of other connections. */
   readonly takenNames: readonly string[]
-  /** What an earlier run rested on, and the machines it has touched. */
+  /** The spec of the previous run. `startedIds` lists the servers that it changed. */
   readonly previous: RunScene | null
   readonly begun: ReadonlySet<string>
-  /** What the run repairs before. */
   readonly repairs: readonly Repair[]
 }
 
-/** What to call a machine before its own name is known. */
+/** The name to show until the server's hostname is known. */
 export function hostOf({ way }: SetupMachine): string {
-  if (way.kind === 'local') return 'this machine'
+  if (way.kind === 'local') return 'this computer'
   return way.kind === 'own' ? way.endpoint.host : way.host
 }
 
-/**
- * A finding that stops the set-up: the run does not repair it. What was measured between machines the user may know better; the
- * rest not.
- */
+/** A blocking finding stops the setup unless the run fixes it. Users can override only connectivity findings. */
 function stops(machineId: string, finding: Finding, { choices, repairs }: Known): boolean {
   if (finding.severity !== 'blocking' || isRepaired(finding, repairs)) return false
   return !(finding.about === 'reachability' && choices.accepted.includes(`${machineId}/${finding.about}`))
 }
 
-/** Errors: `setup.notReady` with the field that is not settled. */
+/** Throws `setup.notReady` with the field to fix. */
 export function refuseUnready(known: Known): void {
   const { choices, checks, reach, previous, begun } = known
-  if (choices.machines.length === 0)
-    throw notReady('There are no machines in this set-up.', 'choices.machines')
+  if (choices.machines.length === 0) throw notReady('This setup has no servers.', 'choices.machines')
   if (known.checking) {
-    throw new AppError('setup.notReady', 'The check is still under way.', {
+    throw new AppError('setup.notReady', 'The check is still in progress.', {
       field: 'checks',
       details: { isChecking: true },
     })
@@ -73,15 +66,15 @@ export function refuseUnready(known: Known): void {
       throw notReady(`The password or passphrase for ${name} is missing.`, 'secretsMissing', machine.id)
     }
     const check = checks.find(({ machineId }) => machineId === machine.id)
-    // What an earlier run took on was checked then, and the run itself looks at every machine first.
+    // Servers from an earlier run were checked then, and the preflight step checks them again.
     const knownBefore = previous?.machines.some(({ id }) => id === machine.id) ?? false
     if (check === undefined && knownBefore) continue
-    if (check?.state !== 'done') throw notReady(`${name} is not checked yet.`, 'checks', machine.id)
+    if (check?.state !== 'done') throw notReady(`${name} has not been checked yet.`, 'checks', machine.id)
     const bad = check.findings.find(
       (finding) => stops(machine.id, finding, known) && !(finding.about === 'swarm' && begun.has(machine.id)),
     )
     if (bad !== undefined) throw notReady(`${name}: ${bad.text}.`, 'checks', machine.id)
-    if (check.facts === null) throw notReady(`Nothing is known of ${name}.`, 'checks', machine.id)
+    if (check.facts === null) throw notReady(`${name} could not be inspected.`, 'checks', machine.id)
     const advertise = choices.plans[machine.id]?.advertise ?? null
     if (advertise !== null && !check.facts.addresses.some(({ address }) => address === advertise)) {
       throw notReady(
@@ -98,22 +91,22 @@ export function refuseUnready(known: Known): void {
     added &&
     (choices.machines.length > 1 || known.kind === 'join')
   ) {
-    throw notReady('Who reaches whom has not been tried yet.', 'reach')
+    throw notReady('Connectivity between the servers has not been tested yet.', 'reach')
   }
 }
 
-/** The same for what only shows once roles and addresses are decided. */
+/** Throws `setup.notReady` for problems that appear only after roles and addresses are assigned. */
 export function refuseRoles({ kind }: Known, machines: readonly SceneMachine[]): void {
   const managers = machines.filter(({ role }) => role === 'manager').length
   if (kind === 'new' && managers === 0) {
-    throw notReady('No machine is a manager; a swarm needs at least one.', 'choices.plans')
+    throw notReady('A swarm needs at least one manager.', 'choices.plans')
   }
   const taken = new Map<string, string>()
   for (const { address, name, id } of machines) {
     const twin = taken.get(address)
     if (twin !== undefined) {
       throw notReady(
-        `${name} and ${twin} would both be reached at ${address}.`,
+        `${name} and ${twin} would both advertise ${address}.`,
         `choices.plans.${id}.advertise`,
         id,
       )

@@ -1,4 +1,3 @@
-// What is recommended: how many managers, which ones and why; and the addresses that all machines share.
 import { describe, expect, it } from 'vitest'
 import type { MachineFacts } from '../../../shared/model/setup.ts'
 import { recommendAddresses } from './scene.ts'
@@ -16,7 +15,7 @@ const candidate = (id: string, more: Partial<Candidate> = {}): Candidate => ({
 })
 const many = (count: number): Candidate[] => Array.from({ length: count }, (_, n) => candidate(`m${n + 1}`))
 
-describe('managers of a new swarm', () => {
+describe('managers for a new swarm', () => {
   it.each([
     [0, 0],
     [1, 1],
@@ -26,19 +25,19 @@ describe('managers of a new swarm', () => {
     [6, 3],
     [7, 5],
     [200, 5],
-  ])('of %i machines are %i', (machines, managers) => {
+  ])('for %i servers, recommends %i', (machines, managers) => {
     expect(recommendManagers(many(machines), 0).managers).toHaveLength(managers)
   })
 
-  it('are not two, and it says why', () => {
-    expect(recommendManagers(many(2), 0).text).toContain('with 2, both are needed to decide anything')
+  it('explains why it does not recommend two', () => {
+    expect(recommendManagers(many(2), 0).text).toContain('losing either one would block all changes')
   })
 
-  it('are the first ones listed where nothing tells machines apart', () => {
+  it('picks the first servers if all are equal', () => {
     expect(recommendManagers(many(5), 0).managers).toEqual(['m1', 'm2', 'm3'])
   })
 
-  it('are those with nothing against them, then with clearly more memory', () => {
+  it('prefers servers without problems, then servers with much more memory', () => {
     const machines = [
       candidate('m1', { warnings: 1 }),
       candidate('m2', { memoryBytes: 7.9 * gib }),
@@ -50,7 +49,7 @@ describe('managers of a new swarm', () => {
     expect(recommendManagers(machines, 0).managers).toEqual(['m2', 'm4', 'm5'])
   })
 
-  it('are those that are named so, unless they cannot be set up', () => {
+  it('prefers servers named manager or master, unless they are blocked', () => {
     const named = (...names: string[]) => names.map((name) => candidate(name))
     const managers = (machines: Candidate[]) => recommendManagers(machines, 0).managers
     expect(managers(named('worker1', 'worker2', 'manager1', 'manager2', 'manager3'))).toEqual([
@@ -66,20 +65,20 @@ describe('managers of a new swarm', () => {
 
 describe('managers added to a swarm', () => {
   it.each([
-    [1, 1, 0, 'with one more both would be needed'],
-    [1, 2, 2, 'with 3 one of them may fail'],
-    [2, 1, 1, 'with 3 one of them may fail'],
-    [3, 9, 0, 'the swarm has 3 managers, and one of them may fail'],
-    [4, 2, 1, 'with 5 2 of them may fail'],
-    [5, 9, 0, 'and 2 of them may fail'],
-  ])('that has %i: of %i machines %i', (existing, machines, managers, text) => {
+    [1, 1, 0, 'With 2, losing either one would block all changes'],
+    [1, 2, 2, 'With 3, it tolerates 1 manager failure.'],
+    [2, 1, 1, 'With 3, it tolerates 1 manager failure.'],
+    [3, 9, 0, 'The swarm has 3 managers and tolerates 1 manager failure.'],
+    [4, 2, 1, 'With 5, it tolerates 2 manager failures.'],
+    [5, 9, 0, 'and tolerates 2 manager failures.'],
+  ])('with %i managers and %i new servers, recommends %i more', (existing, machines, managers, text) => {
     const recommended = recommendManagers(many(machines), existing)
     expect(recommended.managers).toHaveLength(managers)
     expect(recommended.text).toContain(text)
   })
 })
 
-describe('addresses', () => {
+describe('recommendAddresses', () => {
   const machine = (id: string, ...addresses: string[]) => ({
     id,
     addresses: addresses.map((address, n): MachineFacts['addresses'][number] => ({
@@ -93,19 +92,19 @@ describe('addresses', () => {
     ...recommendAddresses(machines).values(),
   ]
 
-  it('are of the default route where all share that network', () => {
+  it('uses the default route if all servers share its network', () => {
     expect(
       recommended(machine('a', '10.0.0.1', '192.168.5.1'), machine('b', '10.0.0.2', '192.168.5.2')),
     ).toEqual(['10.0.0.1', '10.0.0.2'])
   })
 
-  it('are of the private network that all share, where public ones differ', () => {
+  it('uses the shared private network if the public networks differ', () => {
     expect(
       recommended(machine('a', '203.0.113.5', '10.1.0.4'), machine('b', '198.51.100.9', '10.1.0.7')),
     ).toEqual(['10.1.0.4', '10.1.0.7'])
   })
 
-  it('are of a wider network where no narrow one is shared, and of the default route where none is', () => {
+  it('falls back to a wider network, then to the default route', () => {
     expect(recommended(machine('a', '10.1.1.4'), machine('b', '10.1.2.7', '172.16.0.1'))).toEqual([
       '10.1.1.4',
       '10.1.2.7',
@@ -116,7 +115,7 @@ describe('addresses', () => {
     ])
   })
 
-  it('may be IPv6, and are left out where a machine has none', () => {
+  it('supports IPv6 and omits servers without an address', () => {
     expect(recommended(machine('a', 'fd00:1:2:3::a'), machine('b', 'fd00:1:2:3::b'))).toEqual([
       'fd00:1:2:3::a',
       'fd00:1:2:3::b',
@@ -124,14 +123,14 @@ describe('addresses', () => {
     expect([...recommendAddresses([machine('a'), machine('b', '10.0.0.1')])]).toEqual([['b', '10.0.0.1']])
   })
 
-  it('are private where machines share such a network, though their public ones are neighbours, too', () => {
+  it('prefers a shared private network to a shared public one', () => {
     expect(
       recommended(machine('a', '203.0.113.5', '10.1.0.4'), machine('b', '203.0.113.9', '10.1.0.7')),
     ).toEqual(['10.1.0.4', '10.1.0.7'])
   })
 
-  describe('at common clouds', () => {
-    /** Its anchor is on the interface of the public address, and no other machine reaches it. */
+  describe('on common cloud providers', () => {
+    /** A droplet's anchor IP is on its public interface and is unreachable from other servers. */
     const droplet = (id: string, open: string, anchor: string, inside: string) => {
       const { addresses } = machine(id, open, inside)
       return {
@@ -140,13 +139,13 @@ describe('addresses', () => {
       }
     }
 
-    it('are of the private network with an interface of its own, not those beside the public ones', () => {
+    it('prefers a private network that has its own interface', () => {
       const a = droplet('a', '161.35.1.5', '10.19.0.5', '10.114.0.2')
       expect(recommended(a, droplet('b', '46.101.7.7', '10.19.0.6', '10.114.3.4'))).toEqual([
         '10.114.0.2',
         '10.114.3.4',
       ])
-      // In another region: its private network only begins with the same 10.
+      // A different region: the private networks share only the first octet.
       expect(recommended(a, droplet('b', '46.101.7.7', '10.19.0.6', '10.135.0.2'))).toEqual([
         '161.35.1.5',
         '46.101.7.7',
@@ -154,7 +153,7 @@ describe('addresses', () => {
       expect(recommended(a)).toEqual(['161.35.1.5'])
     })
 
-    it('are beside the public ones where that is the only private network', () => {
+    it('uses a private address on the public interface if there is no other', () => {
       const linode = (id: string, ...addresses: string[]) => ({
         id,
         addresses: machine(id, ...addresses).addresses.map((each) => ({
@@ -171,7 +170,7 @@ describe('addresses', () => {
       ).toEqual(['192.168.140.5', '192.168.140.9'])
     })
 
-    it('are no IPv6 ones that begin alike, as long as all have IPv4', () => {
+    it('prefers IPv4 to a shared IPv6 prefix if all servers have IPv4', () => {
       const a = machine('a', '172.105.1.1', '2a01:7e00::f03c:1')
       expect(recommended(a, machine('b', '45.79.1.1', '2a01:7e00::f03c:2'))).toEqual([
         '172.105.1.1',
@@ -183,13 +182,13 @@ describe('addresses', () => {
       ])
     })
 
-    it('are those of routed private networks, whatever a VPN beside them has', () => {
+    it('prefers routed private networks to a VPN', () => {
       expect(
         recommended(machine('a', '10.1.0.5', '100.101.1.1'), machine('b', '10.2.0.5', '100.80.2.2')),
       ).toEqual(['10.1.0.5', '10.2.0.5'])
     })
 
-    it('are those of the VPN where one machine is at home and another in a cloud', () => {
+    it('uses the VPN if one server is at home and others are in a cloud', () => {
       expect(
         recommended(
           machine('a', '192.168.1.10', '100.101.1.1'),
@@ -199,7 +198,7 @@ describe('addresses', () => {
       ).toEqual(['100.101.1.1', '100.80.2.2', '100.70.3.3'])
     })
 
-    it('are none that another machine has as well, unless it has no other', () => {
+    it('avoids a duplicate address unless the server has no other', () => {
       expect(
         recommended(machine('a', '10.0.2.15', '192.168.56.11'), machine('b', '10.0.2.15', '192.168.56.12')),
       ).toEqual(['192.168.56.11', '192.168.56.12'])
@@ -210,26 +209,26 @@ describe('addresses', () => {
     })
   })
 
-  describe('beside those that others advertise already', () => {
+  describe('with existing nodes', () => {
     const beside = (fixed: readonly string[], ...machines: ReturnType<typeof machine>[]) => [
       ...recommendAddresses(machines, fixed).values(),
     ]
     const joining = machine('a', '5.75.1.9', '10.0.0.5')
 
-    it('are on the network where most of them are', () => {
+    it('uses the network that most nodes are on', () => {
       expect(beside(['10.0.0.2'], joining)).toEqual(['10.0.0.5'])
       expect(beside(['10.0.7.2', '10.0.8.2', '5.75.1.3'], joining)).toEqual(['10.0.0.5'])
       expect(beside(['172.16.0.2'], machine('a', '172.105.1.1', '172.31.0.2'))).toEqual(['172.31.0.2'])
     })
 
-    it('are public where those are, even if the new ones share a private network', () => {
+    it('uses public addresses if the nodes do, even if the new servers share a private network', () => {
       expect(beside(['65.108.1.1', '116.203.1.1'], joining, machine('b', '78.46.1.1', '10.0.0.6'))).toEqual([
         '5.75.1.9',
         '78.46.1.1',
       ])
     })
 
-    it('are IPv6 where those are', () => {
+    it('uses IPv6 if the nodes do', () => {
       expect(beside(['fd00:1:2:3::a'], machine('a', '10.0.0.5', 'fd00:1:2:3::b'))).toEqual(['fd00:1:2:3::b'])
     })
   })

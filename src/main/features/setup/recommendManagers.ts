@@ -1,4 +1,4 @@
-// How many managers, and which: an odd number, of the machines that suit best. Pure.
+// Recommends an odd number of managers and picks the most suitable servers.
 import type { Setup } from '../../../shared/model/setup.ts'
 
 export interface Candidate {
@@ -6,18 +6,18 @@ export interface Candidate {
   readonly hostname: string
   readonly memoryBytes: number | null
   readonly diskFreeBytes: number | null
-  /** Findings that speak against it. */
+  /** The number of blocking findings. */
   readonly blocking: number
   readonly warnings: number
 }
 
-/** @param existing managers of the swarm that is joined; 0 for a new one */
+/** @param existing the number of managers already in the swarm, or 0 for a new swarm */
 export function recommendManagers(
   candidates: readonly Candidate[],
   existing: number,
 ): Setup['recommendation'] {
   const wanted = existing === 0 ? forNewSwarm(candidates.length) : forExisting(candidates.length, existing)
-  // A machine that cannot be set up is nobody's manager while there are others; one that is named so was meant to be.
+  // Blocked servers rank last. Among the rest, a hostname such as `manager1` shows the user's intent.
   const rank = ({ blocking, hostname }: Candidate): number =>
     (blocking > 0 ? 2 : 0) + (namedManager.test(hostname) ? 0 : 1)
   const chosen = candidates.toSorted((a, b) => rank(a) - rank(b) || better(a, b)).slice(0, wanted.count)
@@ -33,20 +33,23 @@ interface Wanted {
 }
 
 function forNewSwarm(machines: number): Wanted {
-  if (machines === 0) return { count: 0, text: 'Add machines first.' }
+  if (machines === 0) return { count: 0, text: 'Add servers first.' }
   if (machines === 1) {
-    return { count: 1, text: '1 manager: there is one machine. It is the whole swarm; losing it loses all.' }
+    return { count: 1, text: 'The only server is the manager. If you lose it, you lose the whole swarm.' }
   }
   if (machines === 2) {
     return {
       count: 1,
-      text: '1 manager: with 2, both are needed to decide anything, so a second one could fail the swarm and never save it. With a third machine, make all three managers.',
+      text: 'Use 1 manager. With 2, losing either one would block all changes to the swarm. If you add a third server, make all three managers.',
     }
   }
   if (machines < 7) {
-    return { count: 3, text: '3 managers: one of them may fail. A fourth would not let another one fail.' }
+    return {
+      count: 3,
+      text: 'With 3 managers, the swarm keeps working if one fails. A fourth would not add fault tolerance.',
+    }
   }
-  return { count: 5, text: '5 managers: two of them may fail, and 3 still decide.' }
+  return { count: 5, text: 'With 5 managers, two can fail and the other three still form a majority.' }
 }
 
 function forExisting(machines: number, existing: number): Wanted {
@@ -55,31 +58,31 @@ function forExisting(machines: number, existing: number): Wanted {
   if (short === 0) {
     return {
       count: 0,
-      text: `No more managers: the swarm has ${managers}, and ${toleranceOf(existing)} may fail.`,
+      text: `No more managers are needed. The swarm has ${managers} and tolerates ${toleranceOf(existing)}.`,
     }
   }
   if (short > machines) {
     return {
       count: 0,
-      text: `No more managers: the swarm has ${managers}, and with one more both would be needed to decide anything. Add two machines to make it three.`,
+      text: `Add this server as a worker. The swarm has ${managers}. With 2, losing either one would block all changes. Add two servers to get 3 managers.`,
     }
   }
   const total = existing + short
   return {
     count: short,
-    text: `${short === 1 ? '1 manager more' : `${short} managers more`}: the swarm has ${managers}, and with ${total} ${toleranceOf(total)} may fail.`,
+    text: `Add ${short === 1 ? '1 manager' : `${short} managers`}. The swarm has ${managers}. With ${total}, it tolerates ${toleranceOf(total)}.`,
   }
 }
 
 const toleranceOf = (managers: number): string => {
   const lost = Math.floor((managers - 1) / 2)
-  return lost === 0 ? 'none' : lost === 1 ? 'one of them' : `${lost} of them`
+  return lost === 0 ? 'no manager failures' : lost === 1 ? '1 manager failure' : `${lost} manager failures`
 }
 
-/** As in `manager1` and `swarm-master-2`. */
+/** Matches names such as `manager1` and `swarm-master-2`. */
 const namedManager = /(?:^|[^a-z])(?:swarm)?(?:manager|master)(?![a-z])/i
 
-/** Less against it, then clearly more memory, then clearly more disk; else as the user listed them. */
+/** Prefers fewer problems, then more memory, then more disk space. Ties keep the user's order. */
 function better(a: Candidate, b: Candidate): number {
   return (
     a.blocking - b.blocking ||
@@ -89,6 +92,6 @@ function better(a: Candidate, b: Candidate): number {
   )
 }
 
-/** Two classes each time it doubles: a few percent between like machines are no reason. */
+/** Two classes per doubling, so that small differences between similar servers are ignored. */
 const sizeClass = (bytes: number | null): number =>
   bytes === null || bytes <= 0 ? 0 : Math.round(2 * Math.log2(bytes))

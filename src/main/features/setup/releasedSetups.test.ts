@@ -1,4 +1,4 @@
-// Set-ups that a released version saved (database format 10) go on where they stopped, and are taken back.
+// Setups saved by an earlier release (database format 10) can still be resumed and undone.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -25,7 +25,7 @@ beforeEach(async () => {
 const idOf = (name: string): string => setups.find((each) => each.name === name)?.id ?? expect.fail()
 const statesOf = (...names: readonly string[]): string[] => names.map((name) => machines.machine(name).state)
 
-/** The swarm as that version left it, with the service that it made on request. */
+/** Recreates the swarm as that release left it, including its optional sample service. */
 function leave(id: string, ...names: readonly string[]): void {
   const { scene } = setupTable(program.store.database, () => {}).read(id)
   const [first = ''] = names
@@ -50,13 +50,13 @@ function leave(id: string, ...names: readonly string[]): void {
   swarm.services.set('hello', { id: 'hello', spec: { Name: 'hello', Labels: labels, TaskTemplate: {} } })
 }
 
-it('They are listed as they were left; one that is done for the key that it holds', () => {
+it('lists old setups in their saved state, including a finished one with an unlock key', () => {
   expect(
     setups.map(({ name, state, holdsKey }) => `${name}: ${state}${holdsKey ? ', key' : ''}`).sort(),
   ).toEqual(['done: done, key', 'draft: draft', 'running: stopped', 'stopped: stopped'])
 })
 
-it('A draft keeps its choices, and runs once it is checked', async () => {
+it('keeps the choices of a draft and runs it after a check', async () => {
   const id = idOf('draft')
   const { choices } = program.setups.get(id)
   expect(choices).toMatchObject({ verifyImage: 'busybox:1.36', accepted: ['m1/clock'], repairs: {} })
@@ -66,9 +66,9 @@ it('A draft keeps its choices, and runs once it is checked', async () => {
 })
 
 it.each([
-  ['stopped at a machine', 'stopped', ['m2', 'm3'], 'm4'],
-  ['cut off by the end of the program', 'running', ['m7', 'm8', 'm9'], null],
-])('One that was %s goes on, and is taken back as a whole', async (_, name, inside, missing) => {
+  ['stopped by a failed server', 'stopped', ['m2', 'm3'], 'm4'],
+  ['interrupted when Swarmdeck exited', 'running', ['m7', 'm8', 'm9'], null],
+])('resumes and fully undoes a setup that was %s', async (_, name, inside, missing) => {
   const id = idOf(name)
   leave(id, ...inside)
   const all = missing === null ? inside : [...inside, missing]
@@ -82,14 +82,14 @@ it.each([
   expect(new Set(statesOf(...all))).toEqual(new Set(['inactive']))
 })
 
-it('One that stopped can be taken back at once', async () => {
+it('undoes a stopped setup without resuming it', async () => {
   const id = idOf('stopped')
   leave(id, 'm2', 'm3')
   expect((await undone(program, id)).setup.state).toBe('undone')
   expect(statesOf('m2', 'm3')).toEqual(['inactive', 'inactive'])
 })
 
-it('One that is done gives the unlock key of its swarm, and is taken back with its connection', async () => {
+it('returns the unlock key of a finished setup, and removes its connection on undo', async () => {
   const id = idOf('done')
   leave(id, 'm5', 'm6')
   expect(program.setups.unlockKey(id)).toBe('SWMKEY-1-m5')

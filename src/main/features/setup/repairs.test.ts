@@ -1,4 +1,3 @@
-// What a run repairs on machines before they join: offered, chosen, done once.
 import { beforeEach, expect, it } from 'vitest'
 import { errorResponse } from '../../../testing/engine/fakeEngine.ts'
 import type { Finding, Remedy } from '../../../shared/model/setup.ts'
@@ -54,12 +53,12 @@ beforeEach(async () => {
   await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
 })
 
-it('The first way to mend what was found is offered and ticked, unless something may be lost for good', () => {
+it('offers the first remedy of each finding and selects it unless it is destructive', () => {
   expect(program.setups.get(id).repairs).toMatchObject([
     {
       id: 'm2/install',
       title: 'Do install on m2',
-      note: 'Lasts until m2 restarts; to keep it, run there: keep it',
+      note: 'Lasts until m2 restarts. To make it permanent, run: keep it',
       finding: 'Docker is missing',
       needed: true,
       chosen: true,
@@ -68,12 +67,12 @@ it('The first way to mend what was found is offered and ticked, unless something
   ])
 })
 
-it('Unticked, what is needed holds the run back', async () => {
+it('blocks the run if a required fix is deselected', async () => {
   const { notReady } = await program.setups.change(id, { repairs: { 'm2/install': false } })
   expect(notReady?.message).toBe('m2: Docker is missing.')
 })
 
-it('It is done before anything else, with its output in the log, and not again when the run goes on', async () => {
+it('applies fixes first, logs their output and does not repeat them on resume', async () => {
   ground.machines.machine('m2').fault = {
     path: /^POST \/swarm\/join/,
     response: errorResponse(500, 'disk on fire'),
@@ -83,10 +82,10 @@ it('It is done before anything else, with its output in the log, and not again w
   expect(first.operation.log.map(({ text }) => text)).toContain('Unpacking docker.io')
   expect(told).toEqual(['set -e\nsudo install\ntrue'])
   const next = await ran(program, id)
-  expect([next.setup.state, next.operation.steps[0]?.title]).toEqual(['done', 'Check all machines'])
+  expect([next.setup.state, next.operation.steps[0]?.title]).toEqual(['done', 'Check all servers'])
 })
 
-it('Where it fails nothing is begun on any machine', async () => {
+it('makes no swarm changes if a fix fails', async () => {
   ground.machines.machine('m2').shell = async () => {
     throw new Error('no space left')
   }

@@ -1,7 +1,7 @@
-// What the run can repair on machines before they join, out of what was found there; each as the user left it ticked. Pure.
+// Derives from the findings the fixes that a run can apply before servers join.
 import type { Finding, MachineCheck, Remedy, Repair, SetupChoices } from '../../../shared/model/setup.ts'
 
-/** Of the remedies that a person would choose between, the first is offered; ways that are blocked need all of theirs. */
+/** Remedies are usually alternatives, so only the first is offered. Blocked ports need all of their remedies. */
 const offered = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
   if (severity === 'fine') return []
   const runnable = remedies.filter((remedy) => remedy.runnable)
@@ -10,13 +10,13 @@ const offered = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
 
 const idOf = ({ machineId, id }: Remedy): string => `${machineId}/${id}`
 
-/** Whether the run repairs all of it that can be repaired. */
+/** True if the finding has fixes and all of them are selected. */
 export function isRepaired(finding: Finding, repairs: readonly Repair[]): boolean {
   const ids = offered(finding).map(idOf)
   return ids.length > 0 && ids.every((each) => repairs.some(({ id, chosen }) => id === each && chosen))
 }
 
-/** One for each remedy, though several machines may miss the same. */
+/** Returns one repair per remedy, even if findings on several servers suggest it. */
 export function repairsOf(
   checks: readonly MachineCheck[],
   { repairs }: Pick<SetupChoices, 'repairs'>,
@@ -32,7 +32,7 @@ export function repairsOf(
         const lasts =
           keep === undefined || keep.length === 0
             ? ''
-            : ` Lasts until ${name} restarts; to keep it, run there: ${keep.join(' && ')}`
+            : ` Lasts until ${name} restarts. To make it permanent, run: ${keep.join(' && ')}`
         found.set(id, {
           id,
           machineId,
@@ -42,7 +42,7 @@ export function repairsOf(
           note: `${note}${lasts}`.trim(),
           finding: finding.text,
           needed: finding.severity === 'blocking',
-          // What may be lost for good is never ticked by itself.
+          // Destructive fixes are never selected by default.
           chosen: repairs[id] ?? destructive !== true,
         })
       }

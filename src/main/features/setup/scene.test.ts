@@ -1,4 +1,3 @@
-// What a run rests on and the steps that follow from it; what a set-up is refused for before; what it keeps where it is resumed.
 import { describe, expect, it } from 'vitest'
 import type { MachineFacts, MachinePlan, SetupChoices } from '../../../shared/model/setup.ts'
 import { planOf } from './plan.ts'
@@ -12,7 +11,7 @@ const plan = (role: 'manager' | 'worker', advertise: string | null = null): Mach
   advertise,
 })
 
-/** Sound machines in no swarm, checked and tried pair by pair. */
+/** Healthy servers that are not in a swarm and have passed all checks. */
 function known(choices: Partial<SetupChoices> = {}, more: Partial<Known> = {}): Known {
   const checks = ids.map((id, n) => ({
     machineId: id,
@@ -58,7 +57,7 @@ describe('the plan', () => {
       ])
       .join('\n')
 
-  it('of a new swarm, with everything that can be asked for and a machine that is given up', () => {
+  it('covers a new swarm with every option set and a skipped server', () => {
     const scene = sceneOf(
       known({
         plans: { fra1: plan('manager'), fra2: plan('manager'), fra3: plan('manager'), fra4: plan('worker') },
@@ -80,13 +79,13 @@ describe('the plan', () => {
       "prepare:fra2/docker: Install Docker on fra2
         after nothing
         $ apt-get install docker.io
-      preflight: Check all machines
+      preflight: Check all servers
         after prepare:fra2/docker
         $ docker info
       init:fra1: Create the swarm on fra1
         after preflight
         $ docker swarm init --advertise-addr 10.0.0.1 --default-addr-pool 10.20.0.0/16 --default-addr-pool-mask-length 26 --data-path-port 5789
-      leaveOut:fra3: Go on without fra3
+      leaveOut:fra3: Continue without fra3
         after init:fra1
         $ docker node rm --force fra3
       join:fra2: Join fra2 as a manager
@@ -102,19 +101,19 @@ describe('the plan', () => {
         $ docker service create --name swarmdeck-verify-abcdefgh --mode global --endpoint-mode dnsrr --network swarmdeck-verify-abcdefgh busybox:1.37 httpd -f -p 8080 -h /tmp/w
         $ docker service rm swarmdeck-verify-abcdefgh
         $ docker network rm swarmdeck-verify-abcdefgh
-        $ # only on a new node that no other one reaches: sudo systemctl restart docker
+        $ # only on a new node that the others cannot reach: sudo systemctl restart docker
       lock: Turn autolock on
         after verify
         $ docker swarm update --autolock=true"
     `)
   })
 
-  it('of machines that join a swarm names no manager before the time comes', () => {
+  it('uses a placeholder for the manager address when joining an existing swarm', () => {
     const joining = { kind: 'join', existing: { managers: 3, workers: 2 } } as const
     const machines = known().choices.machines.slice(0, 2)
     const given = known({ machines, plans: { fra1: plan('manager') }, verifyImage: null }, joining)
     expect(textOf(sceneOf(given))).toMatchInlineSnapshot(`
-      "preflight: Check all machines
+      "preflight: Check all servers
         after nothing
         $ docker info
         $ docker node ls
@@ -130,17 +129,17 @@ describe('the plan', () => {
     `)
   })
 
-  it('names the pool where only the size of the subnets is another, for the engine heeds no size alone', () => {
+  it('passes the default pool with a custom subnet size, which Docker would otherwise ignore', () => {
     const { options } = known().choices
     expect(commandsOf(known({ options: { ...options, subnetSize: 20 } }))).toContain(
       'docker swarm init --advertise-addr 10.0.0.1 --default-addr-pool 10.0.0.0/8 --default-addr-pool-mask-length 20',
     )
   })
 
-  describe('of the network that it tests', () => {
+  describe('the test network', () => {
     type Addresses = MachineFacts['addresses']
     const eth0 = (own: Addresses, mtu: number): Addresses => own.map((each) => ({ ...each, mtu }))
-    /** The MTU that it is made for; null where Docker's own idea of it is left alone. */
+    /** Returns the network's MTU option, or null if it uses Docker's default. */
     const mtu = (addressesOf: (id: string, own: Addresses) => Addresses, more: Partial<Known> = {}) => {
       const given = known({}, more)
       const checks = given.checks.map((check) => ({
@@ -155,12 +154,12 @@ describe('the plan', () => {
       return /--opt com\.docker\.network\.driver\.mtu=(\d+) /.exec(made ?? expect.fail())?.[1] ?? null
     }
 
-    it('names the smallest MTU between the machines, where that is less than usual', () => {
+    it('uses the smallest MTU among the servers if it is below 1500', () => {
       const second = (other: number) => mtu((id, own) => eth0(own, id === 'fra2' ? other : 9000))
       expect([second(1450), second(1500)]).toEqual(['1450', null])
     })
 
-    it('takes the MTU of the interface that is advertised, not that of the default route', () => {
+    it('uses the MTU of the advertised interface, not of the default route', () => {
       const publicAndWireGuard = (id: string, own: Addresses): Addresses => [
         { address: `203.0.${id.slice(-1)}.9`, interface: 'eth0', mtu: 1500, defaultRoute: true },
         ...own.map((each) => ({ ...each, interface: 'wg0', mtu: 1420, defaultRoute: false })),
@@ -168,7 +167,7 @@ describe('the plan', () => {
       expect(mtu(publicAndWireGuard)).toBe('1420')
     })
 
-    it('counts the nodes of the swarm that is joined', () => {
+    it('includes the MTU of existing nodes', () => {
       const [first] = known().checks
       const checks = [...known().checks, { ...(first ?? expect.fail()), machineId: 'node:old' }]
       const joining: Partial<Known> = { kind: 'join', existing: { managers: 1, workers: 0 }, checks }
@@ -177,19 +176,19 @@ describe('the plan', () => {
   })
 })
 
-describe('a set-up that is not ready', () => {
+describe('a setup that is not ready', () => {
   const check = (id: string, more: object) =>
     known().checks.map((each) => (each.machineId === id ? { ...each, ...more } : each))
   const refusals: ReadonlyArray<readonly [string, Known, string, string]> = [
-    ['has no machines', known({ machines: [] }), 'choices.machines', 'no machines'],
-    ['is being checked', known({}, { checking: true }), 'checks', 'still under way'],
+    ['has no servers', known({ machines: [] }), 'choices.machines', 'no servers'],
+    ['is being checked', known({}, { checking: true }), 'checks', 'still in progress'],
     ['has a taken name', known({}, { takenNames: ['PROD'] }), 'choices.name', 'named prod'],
     ['lacks a password', known({}, { secretsMissing: ['fra2'] }), 'secretsMissing', 'fra2'],
     [
-      'has an unchecked machine',
+      'has an unchecked server',
       known({}, { checks: known().checks.slice(1) }),
       'checks',
-      'fra1 is not checked yet',
+      'fra1 has not been checked yet',
     ],
     [
       'has a blocking finding',
@@ -204,10 +203,10 @@ describe('a set-up that is not ready', () => {
       'checks',
       'fra3: Docker does not run.',
     ],
-    ['knows nothing of a machine', known({}, { checks: check('fra3', { facts: null }) }), 'checks', 'fra3'],
-    ['was not tried pair by pair', known({}, { reach: [] }), 'reach', 'not been tried'],
+    ['could not inspect a server', known({}, { checks: check('fra3', { facts: null }) }), 'checks', 'fra3'],
+    ['has no connectivity results', known({}, { reach: [] }), 'reach', 'not been tested'],
     [
-      'advertises an address that is not there',
+      'advertises an unassigned address',
       known({ plans: { fra2: plan('worker', '10.9.9.9') } }),
       'choices.plans.fra2.advertise',
       'fra2 has no address 10.9.9.9; it has 10.0.0.2.',
@@ -219,7 +218,7 @@ describe('a set-up that is not ready', () => {
       'at least one',
     ],
   ]
-  it.each(refusals)('because it %s says so at that place', (_, given, field, message) => {
+  it.each(refusals)('reports the field to fix if it %s', (_, given, field, message) => {
     expect(() => sceneOf(given)).toThrow(
       expect.objectContaining({ code: 'setup.notReady', field, message: expect.stringContaining(message) }),
     )
@@ -240,7 +239,7 @@ describe('a set-up that is not ready', () => {
   })
 })
 
-it('puts a machine that joins on the network where the nodes are', () => {
+it('puts a joining server on the network of the existing nodes', () => {
   const addresses = [
     { address: '5.75.1.9', interface: 'eth0', mtu: 1500, defaultRoute: true },
     { address: '10.0.0.5', interface: 'eth1', mtu: 1500, defaultRoute: false },
@@ -252,7 +251,7 @@ it('puts a machine that joins on the network where the nodes are', () => {
 })
 
 describe('resuming', () => {
-  it('keeps what a machine became whose step had begun, and needs no new check of what was known', () => {
+  it('keeps the roles of started servers and needs no new check', () => {
     const before = sceneOf(known())
     const later = known(
       { plans: { fra1: plan('worker'), fra4: plan('manager') } },
@@ -263,9 +262,9 @@ describe('resuming', () => {
     expect(scene.machines.map(({ role }) => role)).toEqual(['manager', 'manager', 'manager', 'worker'])
   })
 
-  describe('with some machines checked again', () => {
+  describe('with some servers rechecked', () => {
     const before = sceneOf(known())
-    /** Of these alone something is known; the public address is that of the default route. */
+    /** Only the given servers have check results. Their default route uses the public address. */
     const checkedAgain = (inside: Readonly<Record<string, string>>, more: Partial<SetupChoices> = {}) => {
       const checks = known().checks.flatMap((check) => {
         const address = inside[check.machineId]
@@ -280,7 +279,7 @@ describe('resuming', () => {
     }
     const addresses = (given: Known) => sceneOf(given).machines.map(({ address }) => address)
 
-    it('keeps the address of each, unless another is chosen', () => {
+    it('keeps each address unless the user chooses another', () => {
       expect(addresses(checkedAgain({ fra2: '10.0.0.2' }))).toEqual([
         '10.0.0.1',
         '10.0.0.2',
@@ -291,11 +290,11 @@ describe('resuming', () => {
       expect(addresses(checkedAgain({ fra2: '10.0.0.2' }, chosen))[1]).toBe('5.75.1.9')
     })
 
-    it('takes another on the same network where the machine has lost its own', () => {
+    it('picks another address on the same network if the old one is gone', () => {
       expect(addresses(checkedAgain({ fra2: '10.0.0.22' }))[1]).toBe('10.0.0.22')
     })
 
-    it('puts a machine that is new on the network of the others', () => {
+    it('puts a new server on the same network as the others', () => {
       const given = checkedAgain({ fra4: '10.0.0.4' })
       const previous = { ...before, machines: before.machines.filter(({ id }) => id !== 'fra4') }
       expect(addresses({ ...given, previous })[3]).toBe('10.0.0.4')

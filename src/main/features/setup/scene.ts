@@ -1,4 +1,4 @@
-// What a run will rest on: decided once, from the choices, what was found and what is recommended. Pure.
+// Builds the spec of a run from the user's choices, the check results and the recommendations.
 import type { MachineFacts, Finding, MachineCheck, MachinePlan, Setup } from '../../../shared/model/setup.ts'
 import { smallMtu } from './overlayOptions.ts'
 import { hostOf, notReady, refuseRoles, refuseUnready, type Known } from './readiness.ts'
@@ -7,14 +7,12 @@ import type { RunScene, SceneMachine } from './setupDocument.ts'
 
 type ForRoles = Pick<Known, 'choices' | 'own' | 'existing'>
 
-/** All that a scene is decided by. */
 export interface SceneKnown extends Known {
-  /** Where the nodes of the swarm that is joined reach each other; none for a new one. */
+  /** The advertised addresses of the existing nodes. Empty for a new swarm. */
   readonly nodeAddresses: readonly string[]
 }
 type ForAddresses = Pick<SceneKnown, 'choices' | 'own' | 'previous' | 'nodeAddresses'>
 
-/** Managers that are recommended, and why. */
 export function recommendationOf({ choices, own, existing }: ForRoles): Setup['recommendation'] {
   return recommendManagers(
     choices.machines.map((machine) => {
@@ -36,7 +34,7 @@ export function recommendationOf({ choices, own, existing }: ForRoles): Setup['r
 const count = (check: MachineCheck | undefined, severity: Finding['severity']): number =>
   check?.findings.filter((finding) => finding.severity === severity).length ?? 0
 
-/** What a machine becomes: as chosen, else as recommended. */
+/** Uses the recommended role for servers that the user has not configured. */
 export function plansOf(known: ForRoles): ReadonlyMap<string, MachinePlan> {
   const { choices } = known
   const managers = new Set(recommendationOf(known).managers)
@@ -52,8 +50,8 @@ export function plansOf(known: ForRoles): ReadonlyMap<string, MachinePlan> {
 }
 
 /**
- * Where the others will reach each machine: as chosen, else as an earlier run had it, else as recommended. Without those
- * where nothing is known.
+ * Picks each server's advertise address: the user's choice, then the previous run's, then the recommendation.
+ * Servers without a known address are omitted.
  */
 export function addressesOf(known: ForAddresses): ReadonlyMap<string, string> {
   const { choices, own, nodeAddresses } = known
@@ -71,8 +69,8 @@ export function addressesOf(known: ForAddresses): ReadonlyMap<string, string> {
 }
 
 /**
- * Of the machines of an earlier run: findings are forgotten with the program, and what is recommended for the few that were
- * checked again may be another address than the others were told.
+ * Reuses the previous run's addresses. Check results are lost on restart, and a recommendation based on a few
+ * rechecked servers could differ from the addresses already in use.
  */
 function settledAddresses({ choices, own, previous }: ForAddresses): ReadonlyMap<string, string> {
   const kept = previous?.machines.filter(({ id }) => choices.machines.some((each) => each.id === id)) ?? []
@@ -89,14 +87,14 @@ function settledAddresses({ choices, own, previous }: ForAddresses): ReadonlyMap
 const factsOf = (checks: readonly MachineCheck[], id: string): MachineCheck['facts'] =>
   checks.find(({ machineId }) => machineId === id)?.facts ?? null
 
-/** Once a swarm is made it keeps the network it was made with, whatever is chosen later. */
+/** Network settings cannot change after the swarm is created. */
 function optionsOf({ kind, choices: { options }, previous }: SceneKnown): RunScene['options'] {
   if (kind !== 'new' || previous === null || previous.swarmId === null) return options
   const { addressPools, subnetSize, dataPathPort } = previous.options
   return { ...options, addressPools, subnetSize, dataPathPort }
 }
 
-/** What the run will rest on. Errors: `setup.notReady` with the field that is not settled. */
+/** Throws `setup.notReady` with the field to fix. */
 export function sceneOf(known: SceneKnown): RunScene {
   refuseUnready(known)
   const { choices, previous, begun } = known
@@ -104,13 +102,13 @@ export function sceneOf(known: SceneKnown): RunScene {
   const addresses = addressesOf(known)
   const machines = choices.machines.map((machine): SceneMachine => {
     const before = previous?.machines.find(({ id }) => id === machine.id)
-    // What stands in a swarm already stays what it became there.
+    // A server that has started joining keeps its role and address.
     if (before !== undefined && begun.has(machine.id)) return before
     const plan = plans.get(machine.id)
     const name = factsOf(known.own, machine.id)?.hostname ?? before?.name ?? hostOf(machine)
     const address = addresses.get(machine.id)
     if (plan === undefined || address === undefined) {
-      throw notReady(`No address of ${name} is known for the others to reach it at.`, 'checks')
+      throw notReady(`${name} has no known address that the other servers can reach.`, 'checks')
     }
     const role = choices.plans[machine.id] === undefined && before !== undefined ? before.role : plan.role
     return { id: machine.id, name, address, role }
@@ -138,7 +136,7 @@ export function sceneOf(known: SceneKnown): RunScene {
   }
 }
 
-// Which address each machine should advertise: one in a network that all of them share. Pure.
+// The rest of this file recommends advertise addresses on a network that all servers share.
 
 type Addresses = MachineFacts['addresses']
 type Address = Addresses[number]
@@ -147,14 +145,14 @@ interface Machine {
   readonly addresses: Addresses
 }
 
-/** How many leading parts two addresses must have in common to count as neighbours, the narrow network first. */
+/** How many leading octets two addresses must share to count as one network, narrowest network first. */
 const widths = [3, 2, 1] as const
 type Width = (typeof widths)[number]
 
 /**
- * The recommended address by machine. Machines rarely say how wide their networks are, so neighbours are told by how
- * their addresses begin. Where no network is shared by all, each gets that of its default route.
- * @param fixed what others advertise already, as the nodes of a swarm that is joined: the network is where they are
+ * Returns an address by server ID. Subnet masks are rarely known, so networks are inferred from address
+ * prefixes. If the servers share no network, each uses the address of its default route.
+ * @param fixed addresses that are already advertised, for example by existing nodes. Their network is preferred.
  */
 export function recommendAddresses(
   machines: readonly Machine[],
@@ -178,7 +176,7 @@ export function recommendAddresses(
   )
 }
 
-/** Without what another machine has as well, such as 10.0.2.15 of every VirtualBox machine: none is reached there. */
+/** Drops addresses that several servers have, such as 10.0.2.15 on every VirtualBox VM. They are unreachable. */
 function withoutTwins(machines: readonly Machine[]): readonly Machine[] {
   const owners = new Map<string, number>()
   for (const { addresses } of machines) {
@@ -188,12 +186,12 @@ function withoutTwins(machines: readonly Machine[]): readonly Machine[] {
   }
   return machines.map((machine) => {
     const alone = machine.addresses.filter(({ address }) => owners.get(address) === 1)
-    // One that has nothing else keeps them, so that the user is told whose they are, too.
+    // Keep them if the server has no other address, so that the conflict is reported.
     return alone.length === 0 ? machine : { ...machine, addresses: alone }
   })
 }
 
-/** IPv6 only where IPv4 does not serve all: older engines have no overlay networks over it. */
+/** Prefers IPv4, because older Docker versions do not support overlay networks over IPv6. */
 function ofOneFamily(machines: readonly Machine[], fixed: readonly string[]): readonly Machine[] {
   for (const isOfIt of [isIpv4, isIpv6]) {
     const those = machines.map((machine) => ({
@@ -206,25 +204,25 @@ function ofOneFamily(machines: readonly Machine[], fixed: readonly string[]): re
   return machines
 }
 
-/** How much of an address those of the others begin with, summed up: a single one elsewhere does not decide. */
+/** Scores an address by the prefixes it shares with all fixed addresses, so that one outlier cannot decide. */
 function nearnessTo(fixed: readonly string[]): (address: string) => number {
   const counts = new Map<string, number>()
   for (const network of fixed.flatMap(networksOf)) counts.set(network, (counts.get(network) ?? 0) + 1)
   return (address) => networksOf(address).reduce((sum, network) => sum + (counts.get(network) ?? 0), 0)
 }
 
-/** Tells the addresses in the network that every machine is in, a private one if there is any; all where there is none. */
+/** Matches addresses on the network that all servers share, preferably a private one. Without one, matches all. */
 function sharedNetwork(machines: readonly Machine[]): (address: string) => boolean {
   const publicOf = (addresses: Addresses): Addresses => addresses.filter((each) => !isPrivate(each.address))
   const kinds = [
-    // No wider: every cloud takes its private networks from 10.0.0.0/8, so that much in common says nothing.
+    // Every cloud allocates private networks from 10.0.0.0/8, so a shared first octet means nothing.
     { among: machines.map(({ addresses }) => privateOf(addresses)), least: 2 },
-    // Between routed private networks, as 10.1.0.5 and 10.2.0.5, what lies beside them serves worse: a VPN's addresses.
+    // Routed private networks, such as 10.1.0.5 and 10.2.0.5, are better than the addresses of a VPN.
     ...(areRouted(machines)
       ? []
       : [{ among: machines.map(({ addresses }) => publicOf(addresses)), least: 1 }]),
   ]
-  // What a single machine is in is shared with nobody.
+  // A single server has no shared network.
   for (const { among, least } of machines.length > 1 ? kinds : []) {
     for (const width of widths.filter((each) => each >= least)) {
       const shared = sharedAmong(among, width)
@@ -235,8 +233,8 @@ function sharedNetwork(machines: readonly Machine[]): (address: string) => boole
 }
 
 /**
- * Whether private networks behind all default routes seem to lead to each other. Those of one organisation are cut from one
- * block; 192.168.1.10 at home and 172.31.5.4 in a cloud know nothing of each other.
+ * Guesses whether the servers' private networks are routed to each other. One organization usually allocates from
+ * one block, whereas 192.168.1.10 at home cannot reach 172.31.5.4 in a cloud.
  */
 function areRouted(machines: readonly Machine[]): boolean {
   const blocks = machines.map(({ addresses }) => {
@@ -248,7 +246,7 @@ function areRouted(machines: readonly Machine[]): boolean {
   return !blocks.includes(null) && new Set(blocks).size === 1
 }
 
-/** The network that each has an address in; of several the one with the most default routes. */
+/** If the servers share several networks, picks the one with the most default routes. */
 function sharedAmong(machines: readonly Addresses[], width: Width): string | null {
   const seen = new Map<string, { machines: number; defaultRoutes: number }>()
   for (const addresses of machines) {
@@ -269,7 +267,7 @@ function sharedAmong(machines: readonly Addresses[], width: Width): string | nul
   return candidates[0]?.[0] ?? null
 }
 
-/** Private addresses; those beside a public one only where there is no other. */
+/** Includes private addresses on a public interface only if there are no others. */
 function privateOf(addresses: Addresses): Addresses {
   const all = addresses.filter(({ address }) => isPrivate(address))
   const apart = all.filter((each) => !isBesidePublic(each, addresses))
@@ -277,8 +275,8 @@ function privateOf(addresses: Addresses): Addresses {
 }
 
 /**
- * A private address on the interface that has the public one: at some clouds (DigitalOcean's anchor) no other machine
- * reaches it, though all have one that begins alike.
+ * On some clouds, a private address on the public interface is unreachable from other servers even though they
+ * all share its prefix. DigitalOcean's anchor IP is an example.
  */
 const isBesidePublic = (one: Address, addresses: Addresses): boolean =>
   one.defaultRoute &&
@@ -290,10 +288,10 @@ const networksOf = (address: string): string[] => widths.map((width) => networkO
 function networkOf(address: string, width: Width): string {
   if (isIpv4(address)) {
     const network = address.split('.').slice(0, width).join('.')
-    // 172.16.0.1 is no neighbour of a public 172.105.0.1.
+    // The private 172.16.0.1 must not match the public 172.105.0.1.
     return isPrivate(address) ? `private ${network}` : network
   }
-  // An IPv6 site is told by its first three or four groups; wider guesses mean nothing there.
+  // The first three or four groups identify an IPv6 site. Shorter prefixes are meaningless.
   const groups = address.toLowerCase().split(':')
   return `${groups.slice(0, width === 3 ? 4 : 3).join(':')}:`
 }

@@ -1,4 +1,4 @@
-// Checks the machines of one setup, and collects the results that its plan needs.
+// Checks the servers of one setup, and collects the results that its plan needs.
 import type { Setup } from '../../../shared/model/setup.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { Checking } from './check/checking.ts'
@@ -15,7 +15,7 @@ import type { SetupState } from './setupState.ts'
 export class SetupChecks {
   readonly hosts: MachineHosts
   readonly checking: Checking
-  /** IDs of the repairs made since their machine was last checked. They are not repeated. */
+  /** IDs of the repairs made since their server was last checked. They are not repeated. */
   readonly repaired = new Set<string>()
   readonly #parts: SetupParts
   readonly #state: SetupState
@@ -41,7 +41,6 @@ export class SetupChecks {
     })
   }
 
-  /** All that a plan is made of. @param gone machines that the run gives up */
   known(gone: readonly string[] = []): SceneKnown {
     const { id, kind, connectionId, choices, scene, begun } = this.#state.document
     const machineIds = choices.machines.map((machine) => machine.id)
@@ -66,7 +65,7 @@ export class SetupChecks {
     }
   }
 
-  /** Of its own, as for a one-time code: what is answered holds for one login. */
+  /** True if the server prompts for an answer that is valid for one login, such as a one-time code. */
   asksQuestion(machineId: string): boolean {
     const check = this.checking.own.find((each) => each.machineId === machineId)
     return check?.findings.some(({ error }) => error?.details?.['isQuestion'] === true) ?? false
@@ -78,7 +77,7 @@ export class SetupChecks {
     return codes.includes('ssh.secretNeeded') || codes.includes('ssh.passphraseNeeded')
   }
 
-  /** A swarm that is among the user's clusters is called by its name there, and nobody is offered to leave it. */
+  /** If the server belongs to a saved cluster, names that cluster and removes the offer to leave it. */
   #withSwarmNamed(check: Setup['checks'][number]): Setup['checks'][number] {
     const swarmId = check.facts?.swarm.clusterId ?? null
     const found = check.findings.find(({ about, severity }) => about === 'swarm' && severity === 'blocking')
@@ -89,13 +88,13 @@ export class SetupChecks {
     const named = {
       ...found,
       text: `Already a ${role} of ${cluster.name}, one of your clusters`,
-      reason: `Open ${cluster.name} to see what runs there, or to add machines to it. To use this machine here, remove it there first.`,
+      reason: `Open ${cluster.name} to see its services or add servers to it. To use this server here, first remove it from that cluster.`,
       remedies: [],
     }
     return { ...check, findings: check.findings.map((each) => (each === found ? named : each)) }
   }
 
-  /** Passwords that were never given, and what a login turned out to ask for. */
+  /** Lists servers whose password was never entered or whose login prompted for a secret. */
   #secretsMissing(): string[] {
     const asked = this.checking.own.filter(({ machineId }) => this.lacksSecret(machineId))
     const never = machinesWithoutSecret(this.#parts.secrets, this.#state.id, this.#state.document.choices)
@@ -109,7 +108,7 @@ export class SetupChecks {
     const mine = new Set(Object.values(scene?.nodeIds ?? {}))
     const others = [...nodes].filter((node) => !mine.has(node.id))
     const managers = others.filter(({ role }) => role === 'manager').length
-    // While nothing is known of it yet: the one that is connected.
+    // Before the cluster state has loaded, count at least the connected manager.
     return { managers: Math.max(1, managers), workers: others.length - managers }
   }
 

@@ -4,7 +4,7 @@ import type { RunScene } from './setupDocument.ts'
 import { freeName, type SetupParts } from './setupParts.ts'
 import type { SetupState } from './setupState.ts'
 
-/** Saves the first machine as a connection, which connects once the swarm exists. */
+/** Saves the first server as a connection, which connects once the swarm exists. */
 export async function saveConnection(
   { clusters }: SetupParts,
   state: SetupState,
@@ -41,6 +41,6 @@ export async function releaseConnection(
     else if (nameBefore !== undefined && clusters.connection(id).name === name)
       await clusters.update(id, { name: nameBefore })
   } catch (error) {
-    log('warn', 'The connection of a swarm that was undone stays', { error: String(error) })
+    log('warn', 'Could not remove the connection after undoing a setup', { error: String(error) })
   }
 }

@@ -1,41 +1,41 @@
-// What is kept of a set-up between runs of the program: the choices, and what a run rests on and has learned. Never a secret,
-// and nothing that was found: what a check saw may be otherwise by now.
+// The stored form of a setup: the user's choices and the run's spec. It contains no secrets, and no check
+// results because those go stale.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { setupChoices, swarmOptions, usualVerifyImage } from '../../../shared/model/setup.ts'
 
-/** One machine as the run sees it: decided when it began, so that a later check cannot move it. */
+/** Fixed when the run starts, so that a later check cannot change it. */
 export const sceneMachine = z.object({
   id: z.string(),
-  /** Its host name. */
+  /** The hostname. */
   name: z.string(),
-  /** What it advertises. */
+  /** The advertise address. */
   address: z.string(),
   role: z.enum(['manager', 'worker']),
 })
 export type SceneMachine = z.infer<typeof sceneMachine>
 
-/** What a run rests on, and what it learned on its way. */
+/** The inputs of a run, plus the IDs that it discovers. Stored in the document's `scene` field. */
 export const runScene = z.object({
   setupId: z.string(),
   kind: z.enum(['new', 'join']),
   name: z.string(),
   machines: z.array(sceneMachine),
-  /** The machine that the swarm is made on; null where one is joined. */
+  /** The ID of the server that creates the swarm. Null when joining an existing swarm. */
   first: z.string().nullable(),
   options: swarmOptions,
   verifyImage: z.string().nullable(),
-  /** The smallest MTU between the machines, in bytes, where it is less than Docker takes for granted. */
+  /** The smallest MTU among the servers, in bytes. Null unless it is below Docker's default. */
   mtu: z.number().int().nullable().default(null),
-  /** The swarm that is joined, or the one made once it is. */
+  /** Null until the swarm has been created or read. */
   swarmId: z.string().nullable(),
-  /** Node ids of managers known to lead that swarm: a machine that knows one of them is in it. */
+  /** Node IDs of the swarm's managers. A server that knows any of them belongs to the swarm. */
   managers: z.array(z.string()),
-  /** Where machines were sent to join, as `host:port`. */
+  /** The manager addresses (`host:port`) that servers were told to join. */
   doors: z.array(z.string()).default([]),
-  /** By machine, once it has joined. */
+  /** Node IDs by server ID, for servers that have joined. */
   nodeIds: z.record(z.string(), z.string()),
-  /** The saved connection; `added` where this set-up saved it, else what it was called before. */
+  /** `added` is true if this setup created the connection. Otherwise, `nameBefore` holds its previous name. */
   connection: z.object({ id: z.string(), added: z.boolean(), nameBefore: z.string().optional() }).nullable(),
 })
 export type RunScene = z.infer<typeof runScene>
@@ -48,18 +48,18 @@ const present = z.object({
   updatedAt: z.iso.datetime(),
   choices: setupChoices,
   scene: runScene.nullable(),
-  /** Machines that a run has sent into the swarm: what is found there may be its doing. */
+  /** IDs of the servers on which a run has started an init or join. */
   begun: z.array(z.string()),
-  /** Written as `stopped` before anything is done, so that a program that is killed leaves the truth. */
+  /** Set to `stopped` before a run starts, so that it is correct if the process is killed. */
   ended: z.enum(['stopped', 'undone', 'done']).nullable(),
-  /** The last run took machines out, and has not taken out all. */
+  /** True if an undo has started but not finished. */
   isUndoing: z.boolean().default(false),
-  /** The operation that works on its machines or did last, and the program that runs it. */
+  /** The current or most recent operation, and the process that runs it. */
   operation: z.object({ id: z.string(), program: z.string(), at: z.iso.datetime() }).nullable(),
 })
 export type SetupDocument = z.infer<typeof present>
 
-/** What releases before had in place of `begun` and `ended`. */
+/** Earlier releases stored this instead of `begun` and `ended`. */
 const releasedRun = z.object({
   state: z.enum(['running', 'stopped', 'undoing', 'undone', 'done']),
   steps: z.array(
@@ -106,7 +106,7 @@ export const setupDocument = z.preprocess((given) => {
   }
 }, present)
 
-/** An empty draft. @param name of the connection that will be saved, or of the one that is joined */
+/** @param name the name of the new or existing connection */
 export function emptyDocument(name: string, connectionId: string | null): SetupDocument {
   const at = new Date().toISOString()
   return {

@@ -1,4 +1,3 @@
-// What every set-up works with: the rest of the program as seen from this room.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -33,19 +32,18 @@ export interface SetupParts {
     | 'elsewhere'
   >
   readonly nodeLinks: Pick<NodeLinks, 'host' | 'remember' | 'clear' | 'forget' | 'test'>
-  /** Sends an action, as everybody does. */
   readonly run: (connectionId: string, action: Action, caller: Caller) => Promise<Operation>
-  /** How long managers that lost their leader are given to find one; milliseconds, 45 s where nothing is said. */
+  /** How long to wait for managers to elect a leader. Defaults to 45 s. */
   readonly electionMs?: number
-  /** How long nodes are given to find each other on the overlay; milliseconds, 75 s where nothing is said. */
+  /** How long to wait for nodes to discover each other on the overlay network. Defaults to 75 s. */
   readonly gossipMs?: number
-  /** This run of the program among others on the same database. */
+  /** Distinguishes this process from others that use the same database. */
   readonly program: string
-  /** Machines that runs of other set-ups work on, with the names of those. */
+  /** Maps the endpoint keys of servers that other setups are running on to the names of those setups. */
   readonly busyPlaces: (except: string) => ReadonlyMap<string, string>
 }
 
-/** Somebody may have taken the name meanwhile. */
+/** Appends a number if another connection has taken the name in the meantime. */
 export function freeName(connections: readonly Pick<Connection, 'name'>[], wanted: string): string {
   const taken = new Set(connections.map(({ name }) => name.toLowerCase()))
   let name = wanted

@@ -19,18 +19,18 @@ import type { SetupChecks } from './setupChecks.ts'
 import { releaseConnection, saveConnection } from './setupConnection.ts'
 import { type SetupState, withoutMachines } from './setupState.ts'
 
-/** A set-up of machines, as the actions that run and undo it use it. */
+/** The interface that the add and remove actions use. */
 export interface MachineSetup {
-  /** What a run would do; changes nothing. Errors: `setup.notReady`. @param without ids of machines that are given up */
+  /** Throws `setup.notReady`. @param without IDs of servers to skip */
   planned(without: readonly string[]): {
     readonly name: string
     readonly isNew: boolean
     readonly machines: readonly string[]
     readonly steps: readonly SetupStep[]
   }
-  /** Names of the machines that taking it back takes out. */
+  /** The names of the servers that an undo would remove. */
   removing(): readonly string[]
-  /** Errors: `setup.notReady`, `setup.running`. @param connectionId the swarm that is joined, or the saved first machine */
+  /** Throws `setup.notReady` or `setup.running`. `connectionId` is the existing swarm or the first server. */
   add(without: readonly string[], connectionId: string): Accepted
   remove(): Accepted
 }
@@ -50,7 +50,6 @@ export class SetupRunner implements MachineSetup {
     this.#checks = checks
   }
 
-  /** Machines that a run of this set-up works on at this moment. */
   get placesInUse(): readonly string[] {
     if (!this.#state.isRunning) return []
     return this.#state.document.choices.machines.map(({ id }) =>
@@ -58,7 +57,7 @@ export class SetupRunner implements MachineSetup {
     )
   }
 
-  /** Saves the first machine of a new swarm as a connection, then runs the action there. Errors: `setup.notReady`, `setup.running`. */
+  /** For a new swarm, first saves the connection that the action runs on. Throws `setup.notReady` or `setup.running`. */
   async run(gone: readonly string[], caller: Caller): Promise<Operation> {
     this.#state.refuseRunning()
     const connectionId = await this.#saved(sceneOf(this.#checks.known(gone)))
@@ -98,7 +97,7 @@ export class SetupRunner implements MachineSetup {
     const { scene: planned, repairs } = this.#wanted(gone)
     const scene = { ...planned, connection: planned.connection ?? { id: connectionId, added: false } }
     this.#refuseShared(scene)
-    // Until it is done nobody uses the machines.
+    // The servers are not in use until the setup has finished.
     const mayStopTasks = this.#state.document.ended !== 'done'
     this.#begin({ scene, connectionId, isUndoing: false })
     const roots = new Map(
@@ -115,7 +114,6 @@ export class SetupRunner implements MachineSetup {
     }
   }
 
-  /** Takes its machines out again. */
   remove(): Accepted {
     const { scene } = this.#state.document
     if (scene === null) throw nothingDone()
@@ -153,8 +151,8 @@ export class SetupRunner implements MachineSetup {
     { name, swarmId }: RunScene,
   ): Pick<Accepted, 'target' | 'follow' | 'warnings' | 'begun' | 'ended'> {
     const words = {
-      done: () => (goal === 'done' ? 'All machines are in the swarm' : 'All is as it was before'),
-      standing: () => 'What is done stays; run it again to go on, or undo it',
+      done: () => (goal === 'done' ? 'All servers have joined the swarm' : 'The setup was undone'),
+      standing: () => 'Completed steps are kept; resume the setup or undo it',
     }
     return {
       target: { kind: 'cluster', id: swarmId, name },
@@ -171,7 +169,7 @@ export class SetupRunner implements MachineSetup {
   #begin(patch: Partial<SetupDocument>): void {
     this.#checks.checking.stop()
     this.#state.isRunning = true
-    // Before anything is done: a program that is killed leaves it so.
+    // Write `stopped` first, so that the state is correct if the process is killed.
     this.#state.write({ ...patch, ended: 'stopped', operation: this.#operation('') })
     this.#state.notify()
   }
@@ -200,12 +198,12 @@ export class SetupRunner implements MachineSetup {
     this.#state.notify()
   }
 
-  /** Writes down what a run rests on. Errors: `setup.running`. @returns the connection that its action runs on */
+  /** Returns the ID of the connection that the action runs on. Throws `setup.running`. */
   async #saved(scene: RunScene): Promise<string> {
     this.#refuseShared(scene)
     await this.#disconnecting
     const { kind, connection: known } = scene
-    // The user may have removed it since.
+    // The user may have removed the connection since the last run.
     const isThere = kind === 'join' || this.#parts.clusters.all().some(({ id }) => id === known?.id)
     const connection =
       known !== null && isThere ? known : await saveConnection(this.#parts, this.#state, scene)
@@ -266,7 +264,7 @@ export class SetupRunner implements MachineSetup {
         const node = { nodeId, hostname: name, address, manager: role === 'manager' }
         await nodeLinks.remember(connection, node, this.#state.routeTo(id))
         if (this.#state.document.scene?.first === id) clusters.connect(connection)
-        // Beside the run, so that the links are seen to be ready when the user opens the swarm. A failure shows there.
+        // Test in the background, so that the connection status is known when the user opens the cluster.
         void nodeLinks.test(connection, nodeId, AbortSignal.timeout(LINK_TEST_TIMEOUT_MS)).catch(() => {})
       },
       forget: async (nodeId) => void (await nodeLinks.clear(connectionId(), nodeId)),
@@ -277,18 +275,18 @@ export class SetupRunner implements MachineSetup {
     }
   }
 
-  /** Errors: `setup.running` where another set-up works on the same machine. */
+  /** Throws `setup.running` if another setup is running on one of the servers. */
   #refuseShared({ machines }: RunScene): void {
     const busy = this.#parts.busyPlaces(this.#state.id)
     for (const { id, name } of machines) {
       const other = busy.get(machinePlace(this.#state.routeTo(id).endpoint))
       if (other === undefined) continue
-      throw new AppError('setup.running', `${name} is being set up as a part of ${other} at this moment.`, {
-        hint: 'Wait until that run has ended, or take the machine out of one of the two.',
+      throw new AppError('setup.running', `${name} is currently being set up as part of ${other}.`, {
+        hint: 'Wait for that setup to finish, or remove the server from one of the two setups.',
       })
     }
   }
 }
 
 const nothingDone = (): AppError =>
-  new AppError('setup.notReady', 'Nothing was run yet.', { field: 'operationId' })
+  new AppError('setup.notReady', 'This setup has not been run yet.', { field: 'operationId' })

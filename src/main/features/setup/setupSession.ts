@@ -31,7 +31,7 @@ export class SetupSession {
     this.runner = new SetupRunner(parts, this.state, this.#checks)
   }
 
-  /** The whole set-up as it may leave main: without any secret. */
+  /** Contains no secrets, so it is safe to send to the renderer. */
   get setup(): Setup {
     const document = this.state.document
     const { id, kind, connectionId, createdAt, updatedAt, choices, operation, begun, scene } = document
@@ -75,13 +75,13 @@ export class SetupSession {
     }
   }
 
-  /** Errors: `input.invalid` at its field, `setup.running`. */
+  /** Throws `input.invalid` with the field, or `setup.running`. */
   async change(patch: ChoicesPatch): Promise<void> {
     this.state.refuseRunning()
     const { kind, choices: before, ended, scene, begun } = this.state.document
     if (ended === 'done') {
-      throw new AppError('engine.conflict', 'This set-up is done; its choices stay as they were.', {
-        hint: 'Add machines on the Cluster page, or change the nodes there.',
+      throw new AppError('engine.conflict', 'This setup has finished and can no longer be changed.', {
+        hint: 'Use the Cluster page to add servers or change nodes.',
       })
     }
     const given = Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined))
@@ -122,7 +122,7 @@ export class SetupSession {
     this.#checks.checking.stop()
   }
 
-  /** Errors: `input.invalid` for a machine or a hop that is not there. */
+  /** Throws `input.invalid` for an unknown server or hop. */
   async provideSecret(machineId: string | null, hop: number, secret: string): Promise<void> {
     this.state.refuseRunning()
     const { choices } = this.state.document
@@ -142,7 +142,7 @@ export class SetupSession {
     this.state.notify()
   }
 
-  /** Ends everything; the machines are left as they are. */
+  /** Stops the checks and closes the connections without changing the servers. */
   async close(): Promise<void> {
     this.state.isClosed = true
     this.#checks.checking.stop()
@@ -163,11 +163,11 @@ export class SetupSession {
     }
   }
 
-  /** Machines that cannot be taken out now, with their names. Once all are being taken out, a dead one may be left behind. */
+  /** Servers that cannot be removed from the draft. Empty during an undo, so that a dead server can be dropped. */
   #inside(): ReadonlyMap<string, string> {
     const { scene, begun, isUndoing } = this.state.document
     if (isUndoing) return new Map()
-    // A manager whose join was cut off may count already.
+    // A manager whose join was interrupted may already count toward quorum.
     const isInside = ({ id, role }: SceneMachine): boolean =>
       begun.includes(id) &&
       (scene?.nodeIds[id] !== undefined || (role === 'manager' && scene?.swarmId !== null))
@@ -175,7 +175,7 @@ export class SetupSession {
   }
 }
 
-/** What was found is forgotten with the program; what the last run rests on is not. */
+/** Falls back to the previous run's spec, because check results are lost on restart. */
 function placesOf(known: SceneKnown): Setup['places'] {
   const addresses = addressesOf(known)
   return Object.fromEntries(

@@ -44,20 +44,20 @@ export class SetupState {
     return ended === 'stopped' && isElsewhere ? 'running' : (ended ?? 'draft')
   }
 
-  /** Errors: `setup.running`. */
+  /** Throws `setup.running`. */
   refuseRunning(): void {
     if (this.stateOf(this.document) !== 'running') return
     const { name } = this.document.choices
     throw new AppError(
       'setup.running',
-      `${name} is being set up${this.isRunning ? '' : ' by another Swarmdeck on this machine'}.`,
+      `${name} is being set up${this.isRunning ? '' : ' by another Swarmdeck instance on this computer'}.`,
     )
   }
 
   machine(machineId: string): SetupMachine {
     const machine = this.document.choices.machines.find(({ id }) => id === machineId)
     if (machine !== undefined) return machine
-    throw new AppError('input.invalid', 'That machine is not in this set-up.', { field: 'machineId' })
+    throw new AppError('input.invalid', 'That server is not part of this setup.', { field: 'machineId' })
   }
 
   routeTo(machineId: string): Way {
@@ -76,7 +76,7 @@ export class SetupState {
   }
 }
 
-/** Removes machines from a run. If the swarm was created on one of them, the next manager creates a new swarm. */
+/** Removes servers from a run. If the swarm was created on one of them, the next manager creates a new swarm. */
 export function withoutMachines(
   isRemoved: (machineId: string) => boolean,
   { scene, begun }: Pick<SetupDocument, 'scene' | 'begun'>,

@@ -1,4 +1,3 @@
-// Drafts: what is kept of them and what is not, and what is refused and where.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -33,7 +32,7 @@ const refusal = (code: string, field: string): unknown => expect.objectContainin
 const plan = { role: 'worker' as const, advertise: null }
 
 describe('a draft', () => {
-  it('is kept at once and found again after a restart; what was found on machines is not', async () => {
+  it('survives a restart, but its check results do not', async () => {
     const first = await start()
     const id = await checkedDraft(first, ['m1', 'm2'], 1)
     expect(first.setups.get(id).checks).toHaveLength(2)
@@ -47,7 +46,7 @@ describe('a draft', () => {
     ])
   })
 
-  it('of machines for a saved cluster begins with the login of that cluster, its password too', async () => {
+  it('starts with the login and password of the cluster that it adds servers to', async () => {
     const { setups, clusters, store } = await start()
     const auth = { kind: 'password', password: 'correct horse' } as const
     const login = { user: 'ops', port: 2222, auth, jump: [] }
@@ -63,7 +62,7 @@ describe('a draft', () => {
     expect(store.secrets.one(owners.setup(id, null))).toBe('correct horse')
   })
 
-  it('keeps secrets apart, sealed, and gives them to nobody; forgotten with it', async () => {
+  it('stores secrets separately and encrypted, never returns them and deletes them when removed', async () => {
     const { setups, store } = await start()
     const { id } = await setups.create(undefined)
     const sent = await setups.change(id, {
@@ -105,7 +104,7 @@ describe('a draft', () => {
     expect(store.database.prepare('SELECT count(*) AS n FROM secrets').get()).toEqual({ n: 0 })
   })
 
-  it('says which machines lack a password, and is content once it is given', async () => {
+  it('lists the servers that are missing a password until it is provided', async () => {
     const { setups } = await start()
     const { id } = await setups.create(undefined)
     const choices = {
@@ -126,7 +125,7 @@ describe('a draft', () => {
     })
   })
 
-  it('offers a secret to no other login than the one it was given for', async () => {
+  it('discards a secret when the user name changes', async () => {
     const { setups, store } = await start()
     const { id } = await setups.create(undefined)
     await setups.change(id, {
@@ -140,7 +139,7 @@ describe('a draft', () => {
     expect(setups.get(id).secretsMissing).toEqual(['m1'])
   })
 
-  it('refuses the same machine twice, plans for strangers and taken names, each at its field', async () => {
+  it('rejects duplicate servers, unknown server IDs and taken names with field errors', async () => {
     const { setups, clusters } = await start()
     await clusters.add({ name: 'Prod', readOnly: false, endpoint: { kind: 'local', socket: '/x' } })
     const { id } = await setups.create(undefined)
@@ -169,7 +168,7 @@ describe('a draft', () => {
     expect(setups.get(id).choices).toMatchObject({ name: 'New swarm', machines: [], plans: {}, accepted: [] })
   })
 
-  it('drops plans and acceptances with the machine they were for', async () => {
+  it('drops the plans and accepted findings of a removed server', async () => {
     const { setups } = await start()
     const { id } = await setups.create(undefined)
     await setups.change(id, {
@@ -181,7 +180,7 @@ describe('a draft', () => {
     expect([Object.keys(choices.plans), choices.accepted]).toEqual([['m1'], []])
   })
 
-  it('stays as it is once it is done', async () => {
+  it('cannot be changed after the setup has finished', async () => {
     const program = await start()
     const id = await checkedDraft(program, ['m1', 'm2'], 1)
     await ran(program, id)
@@ -190,14 +189,14 @@ describe('a draft', () => {
     })
   })
 
-  it('cannot be run while another one, or another program, works on its machines', async () => {
+  it('cannot run while another setup or process is using its servers', async () => {
     const program = await start()
     const id = await checkedDraft(program, ['m1', 'm2'], 1)
     const second = await checkedDraft(program, ['m1'], 1, { name: 'other' })
     const running = await program.setups.session(id).runner.run([], caller)
     await expect(program.setups.session(second).runner.run([], caller)).rejects.toMatchObject({
       code: 'setup.running',
-      message: 'm1 is being set up as a part of prod at this moment.',
+      message: 'm1 is currently being set up as part of prod.',
     })
     await ended(program, running, id)
     expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
@@ -207,7 +206,7 @@ describe('a draft', () => {
     await expect(program.setups.session(id).runner.run([], caller)).rejects.toThrow('by another Swarmdeck')
   })
 
-  it('is unknown by another id', async () => {
+  it('is not found by an unknown or deleted ID', async () => {
     const { setups } = await start()
     expect(() => setups.get('nope')).toThrow(expect.objectContaining({ code: 'setup.notFound' }))
     const { id } = await setups.create(undefined)
@@ -216,7 +215,7 @@ describe('a draft', () => {
     expect(setups.list()).toEqual([])
   })
 
-  it('that another release wrote does not keep the program from starting', async () => {
+  it('does not prevent startup if its format is unknown', async () => {
     const first = await start()
     first.store.database
       .prepare('INSERT INTO setups VALUES (?, ?, ?)')

@@ -1,4 +1,4 @@
-// All set-ups of this database: begun, found again after a restart, forgotten.
+// Creates, lists, watches and deletes the setups in the database.
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { Setup, SetupSummary } from '../../../shared/model/setup.ts'
@@ -12,23 +12,22 @@ import { emptyDocument, type SetupDocument } from './setupDocument.ts'
 import { freeName, type SetupParts } from './setupParts.ts'
 import { SetupSession } from './setupSession.ts'
 
-/** Watchers hear of changes so often; milliseconds. */
 const quietMs = 100
-/** What another program does is looked up so often; milliseconds. */
+/** How often to check for changes made by another process. */
 const foreignMs = 1000
 
-/** Errors of all that take an id: `setup.notFound`. See shared/contract/setup.ts for what each does. */
+/** Methods that take an ID throw `setup.notFound`. They are documented in shared/contract/setup.ts. */
 export class Setups {
   readonly #parts: SetupParts
   readonly #sessions = new Map<string, SetupSession>()
 
   constructor(parts: Omit<SetupParts, 'program' | 'busyPlaces'>) {
     this.#parts = { ...parts, program: thisProgram(), busyPlaces: (except) => this.#busyPlaces(except) }
-    // Earlier releases kept them.
+    // Earlier releases kept the passwords of finished setups.
     for (const document of parts.table.all()) forgetLogins(parts, document)
   }
 
-  /** Those that are done stand there only while they hold the unlock key of their swarm. */
+  /** Finished setups are listed only while they store an unlock key. */
   list(): SetupSummary[] {
     return this.#parts.table
       .all()
@@ -41,14 +40,14 @@ export class Setups {
     const { clusters, table } = this.#parts
     const joined = connectionId === undefined ? null : clusters.connection(connectionId)
     if (joined !== null) refuseReadOnly(joined)
-    // Its live picture says how many managers there are.
+    // Start loading the cluster state, which provides the number of managers.
     if (joined !== null) clusters.get(joined.id)
     const empty = emptyDocument(joined?.name ?? freeName(clusters.all(), 'New swarm'), joined?.id ?? null)
     table.add(joined === null ? empty : await this.#withLoginOf(joined, empty))
     return this.session(empty.id).setup
   }
 
-  /** More machines mostly log in as those that are there: the connection's login becomes the shared one. */
+  /** New servers usually have the same login as existing ones, so the connection's login is the default. */
   async #withLoginOf({ id, endpoint }: Connection, document: SetupDocument): Promise<SetupDocument> {
     if (endpoint.kind !== 'ssh') return document
     const { user, port, auth, jump } = endpoint
@@ -81,7 +80,7 @@ export class Setups {
     let seen = ''
     const subscribe = (listener: () => void): (() => void) => {
       const unsubscribe = session.state.onChange(listener)
-      // Another program may have changed it.
+      // Another process may have changed the setup.
       const stopPolling = startPeriodicJob({
         intervalMs: foreignMs,
         log: this.#parts.log,
@@ -107,7 +106,7 @@ export class Setups {
     if (saved?.readOnly === true) {
       throw new AppError(
         'connection.readOnly',
-        `${saved.name} is read-only: its unlock key is not given out there.`,
+        `The unlock key is not available because ${saved.name} is read-only.`,
       )
     }
     return this.#parts.secrets.one(owners.setupSwarm(id)) ?? ''
@@ -146,5 +145,5 @@ export class Setups {
 
 const refuseReadOnly = ({ name, readOnly }: Connection): void => {
   if (readOnly)
-    throw new AppError('connection.readOnly', `${name} is read-only: no machines are added there.`)
+    throw new AppError('connection.readOnly', `Servers cannot be added because ${name} is read-only.`)
 }

@@ -2,6 +2,6 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import type { MachineSetup } from './setupRunner.ts'
 
 export interface SetupTools extends ActionTools {
-  /** Errors: `setup.notFound`. */
+  /** Throws `setup.notFound`. */
   setup(id: string): MachineSetup
 }

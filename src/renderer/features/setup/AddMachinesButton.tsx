@@ -1,4 +1,4 @@
-// Begins a set-up that joins machines to a swarm.
+// Starts a setup that adds servers to an existing swarm.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import type { ReactNode } from 'react'

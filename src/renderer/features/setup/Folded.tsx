@@ -1,4 +1,4 @@
-// A panel that few people need: its values in one line, its fields once it is unfolded.
+// A panel for rarely used settings. It shows a one-line summary until expanded.
 import { Collapse, UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
@@ -7,11 +7,10 @@ import typography from '../../ui/typography.module.css'
 
 export interface FoldedProps {
   readonly title: string
-  /** What is chosen in it. */
   readonly summary: string
-  /** Something in it asks for attention: it stays unfolded. */
+  /** Keeps the panel expanded, for example while a field has an error. */
   readonly isHeldOpen?: boolean
-  /** In sight also while it is folded. */
+  /** Shown even when the panel is collapsed. */
   readonly always?: ReactNode
   readonly children: ReactNode
 }
@@ -22,9 +21,9 @@ export function Folded({ title, summary, isHeldOpen = false, always, children }:
   const isOpen = wantsOpen || isHeldOpen
   const Icon = isOpen ? IconChevronDown : IconChevronRight
   return (
-    <section className={classes.folded} aria-label={title}>
+    <section className={classes.collapsible} aria-label={title}>
       <UnstyledButton
-        className={classes.foldedHead}
+        className={classes.collapsibleHeader}
         aria-expanded={isOpen}
         aria-controls={id}
         onClick={() => setOpen(!isOpen)}
@@ -34,7 +33,7 @@ export function Folded({ title, summary, isHeldOpen = false, always, children }:
       </UnstyledButton>
       {always}
       <Collapse expanded={isOpen} id={id}>
-        <div className={classes.foldedBody}>{children}</div>
+        <div className={classes.collapsibleBody}>{children}</div>
       </Collapse>
     </section>
   )

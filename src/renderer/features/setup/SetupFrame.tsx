@@ -1,4 +1,4 @@
-// What stands around both pages: the head with the two steps and what is saved, the page itself, and the footer with its button.
+// The wizard's layout: a header with the steps and save status, the page content and a footer.
 import { Button } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { useEffect, useRef, type ReactNode } from 'react'
@@ -32,20 +32,20 @@ export function SetupFrame({ picture, onRetry, page, children }: SetupFrameProps
     <div className={classes.frame}>
       <header className={classes.header}>
         <span className={classes.name}>
-          {setup.kind === 'new' ? 'New swarm' : `Add machines to ${cluster ?? setup.choices.name}`}
+          {setup.kind === 'new' ? 'New swarm' : `Add servers to ${cluster ?? setup.choices.name}`}
         </span>
         <nav aria-label="Steps">
           <ol className={classes.steps}>
-            <Step id="machines" number={1} now={page} title="Machines" />
+            <Step id="machines" number={1} now={page} title="Servers" />
             <Step id="check" number={2} now={page} title="Check and set up" />
           </ol>
         </nav>
         {picture.error !== null ? (
-          <span className={classes.refused} role="alert">
-            What you see is old: {picture.error.message} {picture.error.hint}
+          <span className={classes.saveError} role="alert">
+            This page is out of date: {picture.error.message} {picture.error.hint}
           </span>
         ) : picture.saving === 'refused' && picture.refused !== null ? (
-          <span className={classes.refused} role="alert">
+          <span className={classes.saveError} role="alert">
             Not saved: {picture.refused.message} {picture.refused.hint}
             <Button size="xs" variant="default" onClick={onRetry}>
               Save again
@@ -71,12 +71,11 @@ export function SetupFrame({ picture, onRetry, page, children }: SetupFrameProps
   )
 }
 
-/** What closing the page leaves behind. */
 const savedWords: Readonly<Record<Setup['state'], string>> = {
-  draft: 'Saved as a draft; nothing has been changed on any machine',
-  running: 'It goes on when this page is closed',
-  stopped: 'Stopped; what was done is kept',
-  undone: 'Taken back; your choices are kept as a draft',
+  draft: 'Draft saved. No server has been changed.',
+  running: 'The setup continues if you close this page',
+  stopped: 'Stopped. Completed steps are kept.',
+  undone: 'Undone. Your settings are saved as a draft.',
   done: 'Done',
 }
 
@@ -87,11 +86,11 @@ interface StepProps {
   readonly title: string
 }
 
-/** A comb cell: done ticked, the present one solid, the one ahead hollow. */
+/** A hexagon that is checked for a finished step, solid for the current one and hollow for the next. */
 function Step({ id, number, now, title }: StepProps) {
   const { setup } = useSetup()
   const kind = id === now ? 'now' : id === 'machines' ? 'done' : 'ahead'
-  // On the way there, what was typed is taken along: by the button alone.
+  // Only link backward. Going forward must use the button, which also saves the typed addresses.
   const canOpen = id === 'machines' && id !== now && pageOf(setup, id) === id
   const words = (
     <>
@@ -117,15 +116,15 @@ function Step({ id, number, now, title }: StepProps) {
 
 export interface PageLayoutProps extends Headline {
   readonly children: ReactNode
-  /** Under the content, always in sight. */
+  /** Always visible below the content. */
   readonly footer: ReactNode
-  /** Right above the buttons: why the last press did not do it. */
+  /** The error from the last action, shown above the buttons. */
   readonly problem?: ReactNode
 }
 
 export function PageLayout({ title, sentence, children, footer, problem }: PageLayoutProps) {
   const heading = useRef<HTMLHeadingElement>(null)
-  // A page begins at its sentence, unless a field has taken the focus.
+  // Focus the heading unless a field already has focus.
   useEffect(() => {
     if (document.activeElement === document.body) heading.current?.focus({ preventScroll: true })
   }, [])
@@ -138,7 +137,7 @@ export function PageLayout({ title, sentence, children, footer, problem }: PageL
             <h1 ref={heading} tabIndex={-1} className={classes.title} aria-live="polite">
               {title}
             </h1>
-            <p className={classes.sentence}>{sentence}</p>
+            <p className={classes.description}>{sentence}</p>
           </div>
           {children}
         </div>

@@ -1,11 +1,11 @@
-// The way in for whoever has machines and no swarm on them yet.
+// The welcome page's entry point for users who have servers but no swarm.
 import { Button } from '@mantine/core'
 import { IconArrowRight } from '@tabler/icons-react'
 import { hexagonPath } from '../../ui/hexagon.ts'
 import { useStartSetup } from './useStartSetup.ts'
 import classes from '../welcome/WelcomePage.module.css'
 
-/** @param isFirst nothing is saved yet: the demo's button is the filled one then */
+/** @param isFirst true if no cluster is saved yet, in which case the demo button is the primary one */
 export function SetupInvitation({ isFirst = false }: { readonly isFirst?: boolean }) {
   const { start, busy } = useStartSetup()
   return (
@@ -29,8 +29,8 @@ export function SetupInvitation({ isFirst = false }: { readonly isFirst?: boolea
       <div className={classes.heroWords}>
         <h2>Set up a new swarm</h2>
         <p>
-          Name machines that you reach over SSH. Swarmdeck installs what is missing, shows each command first,
-          and tests the network between them.
+          Enter servers that you can reach over SSH. Swarmdeck shows you every command first, installs
+          anything that is missing, and tests the network between the servers.
         </p>
       </div>
       <div className={classes.heroActions}>

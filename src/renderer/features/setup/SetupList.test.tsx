@@ -1,4 +1,3 @@
-// Set-ups stand on Welcome, and are gone on with or forgotten from there.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -51,44 +50,44 @@ function draw(first: readonly SetupSummary[]) {
   return { removed }
 }
 
-it('each opens where it was left', async () => {
+it('links to each setup', async () => {
   draw([
     summary({}),
     summary({ id: 's2', kind: 'join', name: 'ams', machines: 2, state: 'stopped' }),
     summary({ id: 's3', name: 'lab', state: 'running' }),
   ])
-  expect(await screen.findByRole('link', { name: 'Go on prod-eu' })).toHaveAttribute('href', '/setup/s1')
-  expect(screen.getByRole('link', { name: 'Go on machines for ams' })).toHaveAttribute('href', '/setup/s2')
+  expect(await screen.findByRole('link', { name: 'Continue prod-eu' })).toHaveAttribute('href', '/setup/s1')
+  expect(screen.getByRole('link', { name: 'Continue servers for ams' })).toHaveAttribute('href', '/setup/s2')
   expect(screen.getByRole('link', { name: 'Show lab' })).toBeVisible()
-  expect(screen.queryByRole('button', { name: 'Forget lab' })).toBeNull()
+  expect(screen.queryByRole('button', { name: 'Delete lab' })).toBeNull()
 })
 
-it('forgetting one whose run stopped says what stays on the machines', async () => {
+it('warns that changes remain on the servers when a stopped setup is deleted', async () => {
   const page = draw([summary({ state: 'stopped' })])
-  await userEvent.click(await screen.findByRole('button', { name: 'Forget prod-eu' }))
-  const dialog = within(await screen.findByRole('dialog', { name: 'Forget the set-up of prod-eu?' }))
-  expect(dialog.getByText('What its run did stays on the machines.')).toBeVisible()
-  await userEvent.click(dialog.getByRole('button', { name: 'Forget the set-up' }))
+  await userEvent.click(await screen.findByRole('button', { name: 'Delete prod-eu' }))
+  const dialog = within(await screen.findByRole('dialog', { name: 'Delete the setup of prod-eu?' }))
+  expect(dialog.getByText('Changes already made to the servers remain.')).toBeVisible()
+  await userEvent.click(dialog.getByRole('button', { name: 'Delete setup' }))
   await waitFor(() => expect(page.removed).toEqual([{ id: 's1' }]))
   await waitFor(() => expect(screen.queryByText('prod-eu')).toBeNull())
 })
 
-it('forgetting one whose run stopped with the unlock key in hand says that the key goes, too', async () => {
+it('warns that deleting a stopped setup also deletes its unlock key', async () => {
   draw([summary({ state: 'stopped', holdsKey: true })])
-  await userEvent.click(await screen.findByRole('button', { name: 'Forget prod-eu' }))
-  const dialog = within(await screen.findByRole('dialog', { name: 'Forget the set-up of prod-eu?' }))
-  expect(dialog.getByText('The unlock key that it holds is forgotten.')).toBeVisible()
-  expect(dialog.getByText('What its run did stays on the machines.')).toBeVisible()
+  await userEvent.click(await screen.findByRole('button', { name: 'Delete prod-eu' }))
+  const dialog = within(await screen.findByRole('dialog', { name: 'Delete the setup of prod-eu?' }))
+  expect(dialog.getByText('The stored unlock key is deleted.')).toBeVisible()
+  expect(dialog.getByText('Changes already made to the servers remain.')).toBeVisible()
 })
 
-it('one that is done says that it holds the unlock key, and that forgetting it forgets the key', async () => {
+it('shows that a finished setup stores the unlock key, and warns before deleting it', async () => {
   const page = draw([summary({ state: 'done', holdsKey: true })])
-  expect(await screen.findByText('Done, holds the unlock key')).toBeVisible()
+  expect(await screen.findByText('Done, unlock key stored')).toBeVisible()
   expect(screen.getByRole('link', { name: 'Show prod-eu' })).toHaveAttribute('href', '/setup/s1')
-  await userEvent.click(screen.getByRole('button', { name: 'Forget prod-eu' }))
-  const dialog = within(await screen.findByRole('dialog', { name: 'Forget the set-up of prod-eu?' }))
-  expect(dialog.getByText('The unlock key that it holds is forgotten.')).toBeVisible()
+  await userEvent.click(screen.getByRole('button', { name: 'Delete prod-eu' }))
+  const dialog = within(await screen.findByRole('dialog', { name: 'Delete the setup of prod-eu?' }))
+  expect(dialog.getByText('The stored unlock key is deleted.')).toBeVisible()
   await userEvent.type(dialog.getByRole('textbox'), 'prod-eu')
-  await userEvent.click(dialog.getByRole('button', { name: 'Forget the set-up' }))
+  await userEvent.click(dialog.getByRole('button', { name: 'Delete setup' }))
   await waitFor(() => expect(page.removed).toEqual([{ id: 's1' }]))
 })

@@ -1,5 +1,4 @@
-// Set-ups that are not done: drafts, runs under way, runs that stopped; and those that are, while they hold the unlock key of
-// their swarm. Each opens where it was left.
+// Lists unfinished setups, and finished ones that still store an unlock key.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
@@ -27,8 +26,8 @@ const states: Readonly<Record<SetupSummary['state'], StatusAndWord>> = {
   draft: { status: 'idle', word: 'Draft' },
   running: { status: 'busy', word: 'Running' },
   stopped: { status: 'hold', word: 'Stopped' },
-  undone: { status: 'idle', word: 'Taken back' },
-  done: { status: 'done', word: 'Done, holds the unlock key' },
+  undone: { status: 'idle', word: 'Undone' },
+  done: { status: 'done', word: 'Done, unlock key stored' },
 }
 
 export function SetupList() {
@@ -39,16 +38,16 @@ export function SetupList() {
     return (
       <ErrorNotice
         error={errorData(setups.error)}
-        title="The set-ups could not be read."
+        title="The setups could not be loaded."
         onRetry={() => void setups.refetch()}
       />
     )
   const shown = setups.data ?? []
   if (shown.length === 0) return null
   return (
-    <Panel title="Set-ups" count={shown.length} flush>
+    <Panel title="Setups" count={shown.length} flush>
       <SimpleTable
-        label="Set-ups"
+        label="Setups"
         rows={shown}
         rowId={(each) => each.id}
         overflow="nowrap"
@@ -63,7 +62,7 @@ export function SetupList() {
           },
           {
             render: (each) =>
-              each.machines === 0 ? 'no machine yet' : formatPlural(each.machines, 'machine'),
+              each.machines === 0 ? 'no servers yet' : formatPlural(each.machines, 'server'),
           },
           { render: (each) => <RelativeTime at={each.updatedAt} suffix="ago" /> },
           {
@@ -79,10 +78,10 @@ export function SetupList() {
                   {verbOf(each)}
                 </Button>
                 {each.state !== 'running' && (
-                  <Tooltip label="Forget it">
+                  <Tooltip label="Delete setup">
                     <ActionIcon
                       size="xs"
-                      aria-label={`Forget ${nameOf(each)}`}
+                      aria-label={`Delete ${nameOf(each)}`}
                       onClick={() => setRemoved(each)}
                     >
                       <IconTrash size={15} stroke={1.6} aria-hidden />
@@ -99,28 +98,28 @@ export function SetupList() {
   )
 }
 
-const nameOf = ({ kind, name }: SetupSummary): string => (kind === 'new' ? name : `machines for ${name}`)
+const nameOf = ({ kind, name }: SetupSummary): string => (kind === 'new' ? name : `servers for ${name}`)
 
 const verbOf = ({ state }: SetupSummary): string =>
-  state === 'running' || state === 'done' ? 'Show' : 'Go on'
+  state === 'running' || state === 'done' ? 'Show' : 'Continue'
 
 function consequencesOf({ state, holdsKey }: SetupSummary): readonly Consequence[] {
   const key: Consequence = {
     tone: 'bad',
-    text: 'The unlock key that it holds is forgotten.',
-    detail: 'Store it first: a manager that starts again stays locked without it.',
+    text: 'The stored unlock key is deleted.',
+    detail: 'Save it first. Without it, a manager stays locked after a restart.',
   }
-  if (state === 'done') return [key, { tone: 'ok', text: 'The swarm stays as it is.', detail: '' }]
+  if (state === 'done') return [key, { tone: 'ok', text: 'The swarm is not changed.', detail: '' }]
   return [
     ...(holdsKey ? [key] : []),
-    { tone: 'warn', text: 'Its choices and passwords are forgotten.', detail: '' },
+    { tone: 'warn', text: 'The setup’s settings and passwords are deleted.', detail: '' },
     state === 'stopped'
       ? {
           tone: 'bad',
-          text: 'What its run did stays on the machines.',
-          detail: 'Undo it first, where they should be as they were.',
+          text: 'Changes already made to the servers remain.',
+          detail: 'To revert them, undo the setup first.',
         }
-      : { tone: 'ok', text: 'The machines stay as they are.', detail: '' },
+      : { tone: 'ok', text: 'The servers are not changed.', detail: '' },
   ]
 }
 
@@ -137,14 +136,14 @@ function ForgetDialog({ setup, onClose }: { readonly setup: SetupSummary; readon
   return (
     <ConfirmDialog
       opened
-      title={`Forget the set-up of ${nameOf(setup)}?`}
+      title={`Delete the setup of ${nameOf(setup)}?`}
       consequences={consequencesOf(setup)}
       typedName={setup.holdsKey ? setup.name : null}
-      confirm="Forget the set-up"
+      confirm="Delete setup"
       destructive
       busy={deed.busy}
       error={deed.error}
-      errorTitle="It was not forgotten."
+      errorTitle="The setup could not be deleted."
       onConfirm={() => void confirm()}
       onClose={onClose}
     />

@@ -1,4 +1,3 @@
-// Around the two pages: which one an address opens, what is saved, where one goes in the end.
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
@@ -14,7 +13,7 @@ it.each([
   ['', draft(), 'machines'],
   ['', checked(3), 'check'],
   ['review', draft(), 'machines'],
-  // Steps of older versions.
+  // A step name from an earlier release.
   ['roles', checked(3), 'check'],
   ['machines', checked(3), 'machines'],
   ['machines', { ...checked(3), state: 'running' as const }, 'check'],
@@ -24,7 +23,7 @@ it.each([
   expect(drawn.path()).toBe(`/setup/s1/${page}`)
 })
 
-it('a change that is refused is told, stays on the screen, and can be sent again', async () => {
+it('reports a failed save, keeps the edit and allows a retry', async () => {
   let refuse = true
   drawSetup(checked(3), 'check', {
     'setup.change': ({ choices }: { readonly choices: object }) => {
@@ -37,24 +36,24 @@ it('a change that is refused is told, stays on the screen, and can be sent again
   expect(await screen.findByText(/Not saved: The disk is full/)).toBeVisible()
   refuse = false
   await userEvent.click(screen.getByRole('button', { name: 'Save again' }))
-  expect(await screen.findByText(/Saved as a draft/)).toBeVisible()
+  expect(await screen.findByText(/Draft saved/)).toBeVisible()
   expect(screen.getByRole('textbox', { name: 'Name' })).toHaveValue('prod-eu2')
 })
 
-it('Close leads to the clusters, or to the one that machines join', async () => {
+it('returns to the cluster list on Close', async () => {
   const page = drawSetup(checked(3), 'check')
   await userEvent.click(await screen.findByRole('button', { name: 'Close' }))
   await waitFor(() => expect(page.path()).toBe('/'))
 })
 
-it('once it is done, the new cluster opens by itself', async () => {
+it('opens the new cluster when the setup finishes', async () => {
   const page = drawSetup({ ...checked(3), state: 'running' }, 'check')
   await heading(/^Setting up/)
   page.becomes({ state: 'done', connectionId: 'c1' })
   await waitFor(() => expect(page.path()).toBe('/c/c1/overview'))
 })
 
-it('with autolock, the unlock key is stored before one goes on', async () => {
+it('requires saving the unlock key before continuing if autolock is on', async () => {
   const base = checked(3)
   const locked = choosing(base, { options: { ...base.choices.options, autolock: true } })
   const page = drawSetup({ ...locked, state: 'done', connectionId: 'c1' }, '', {
@@ -70,9 +69,9 @@ it('with autolock, the unlock key is stored before one goes on', async () => {
   await waitFor(() => expect(page.path()).toBe('/c/c1/overview'))
 })
 
-it('one that cannot be read says why, and leads on; one that is gone is told as old', async () => {
+it('marks the page as out of date if the setup is deleted', async () => {
   const page = drawSetup(checked(3), 'check')
   await heading(/./)
   page.breaks(new AppError('setup.notFound', 'There is no such set-up.'))
-  expect(await screen.findByText(/What you see is old: There is no such set-up/)).toBeVisible()
+  expect(await screen.findByText(/This page is out of date: There is no such set-up/)).toBeVisible()
 })

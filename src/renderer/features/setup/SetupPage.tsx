@@ -1,4 +1,4 @@
-// One set-up: reads it, and draws the page that its address and its state ask for; once done, the cluster takes over.
+// Loads a setup and shows the wizard page for its URL and state. Redirects to the cluster when it finishes.
 import { Button } from '@mantine/core'
 import { useEffect, useMemo } from 'react'
 import { Link, Navigate, useNavigate, useParams } from 'react-router'
@@ -32,16 +32,16 @@ function OneSetup({ id }: { readonly id: string }) {
   const picture = useLiveValue(store)
   if (picture.setup !== null) return <Known store={store} picture={picture} setup={picture.setup} />
   return (
-    <main id="content" className={classes.alone}>
+    <main id="content" className={classes.standalone}>
       <div tabIndex={-1}>
         {picture.error === null ? (
-          <LoadingRows label="Reading the set-up" rows={8} />
+          <LoadingRows label="Loading the setup" rows={8} />
         ) : (
           <>
-            <h1 className={classes.title}>A set-up</h1>
+            <h1 className={classes.title}>Setup</h1>
             <ErrorNotice
               error={picture.error}
-              title="The set-up could not be read."
+              title="The setup could not be loaded."
               action={
                 <Button size="xs" variant="default" component={Link} to={address.welcome}>
                   Show your clusters
@@ -64,7 +64,7 @@ interface KnownProps {
 function Known({ store, picture, setup }: KnownProps) {
   const { step: asked } = useParams()
   const names = useMemo(() => machineNames(setup), [setup])
-  usePageTitle(setup.kind === 'new' ? 'New swarm' : 'Add machines')
+  usePageTitle(setup.kind === 'new' ? 'New swarm' : 'Add servers')
   if (setup.state === 'done') return <Done setup={setup} />
   const page = pageOf(setup, asked)
   if (page !== asked) return <Navigate to={address.setup(setup.id, page)} replace />
@@ -78,14 +78,14 @@ function Known({ store, picture, setup }: KnownProps) {
   )
 }
 
-/** The key of an autolocked swarm is stored before one goes on. */
+/** With autolock, the user must save the unlock key before continuing. */
 function Done({ setup: { id, kind, connectionId, choices } }: { readonly setup: Setup }) {
   const navigate = useNavigate()
   if (connectionId === null) return <Navigate to={address.welcome} replace />
   const next = kind === 'new' ? address.overview(connectionId) : address.nodes(connectionId)
   if (kind === 'join' || !choices.options.autolock) return <Navigate to={next} replace />
   return (
-    <main id="content" className={classes.alone}>
+    <main id="content" className={classes.standalone}>
       <div tabIndex={-1}>
         <h1 className={classes.title}>{choices.name} is ready. Store its unlock key first.</h1>
         <Panel title="Unlock key">

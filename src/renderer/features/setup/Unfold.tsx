@@ -1,4 +1,4 @@
-// A line whose commands unfold below it.
+// A row that expands to show its commands.
 import { UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconChevronUp } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
@@ -9,9 +9,9 @@ import classes from './Setup.module.css'
 export interface UnfoldProps {
   readonly children: ReactNode
   readonly commands: readonly string[]
-  /** What the commands belong to, for screen readers. */
+  /** Names the commands for screen readers. */
   readonly of: string
-  /** What they touch, and how that is taken back; may be empty. */
+  /** Explains what the commands change and how to undo it. */
   readonly note?: string
 }
 
@@ -36,8 +36,8 @@ export function Unfold({ children, commands, of, note = '' }: UnfoldProps) {
         )}
       </div>
       {isOpen && (
-        <div className={classes.under}>
-          <CommandLine wrap commands={commands} label={`Commands of ${of}`} />
+        <div className={classes.details}>
+          <CommandLine wrap commands={commands} label={`Commands for ${of}`} />
           {note !== '' && <p className={typography.note}>{note}</p>}
         </div>
       )}

@@ -1,4 +1,4 @@
-// The sentence on top of the second page, and what the button waits for. Pure.
+// Builds the heading of the check page.
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
@@ -11,7 +11,7 @@ export interface Headline {
   readonly sentence: string
 }
 
-/** What the user is asked for in place, as in `Compare the key of fra-3`; null: nothing. */
+/** For example, `Verify the host key of fra-3`. Null if no input is needed. */
 export function waitsFor(
   names: ReadonlyMap<string, string>,
   keys: readonly UnknownKey[],
@@ -19,13 +19,13 @@ export function waitsFor(
 ): string | null {
   const [key] = keys
   if (key !== undefined)
-    return `Compare the ${keys.length === 1 ? `key of ${key.of}` : `keys of ${keys.length} machines`}`
-  // Without root, a machine may join all the same.
+    return `Verify the host ${keys.length === 1 ? `key of ${key.of}` : `keys of ${keys.length} servers`}`
+  // A server can join without root access.
   const needed = asks.filter(({ what }) => what !== 'sudo')
   const [ask] = needed
   if (ask === undefined) return null
-  const what = ask.what === 'code' ? 'Answer the question' : `Enter the ${ask.what}`
-  return `${what} of ${needed.length === 1 ? (names.get(ask.machineId) ?? ask.of) : `${needed.length} machines`}`
+  const what = ask.what === 'code' ? 'Answer the login prompt' : `Enter the ${ask.what}`
+  return `${what} for ${needed.length === 1 ? (names.get(ask.machineId) ?? ask.of) : `${needed.length} servers`}`
 }
 
 export function checkHeadline(
@@ -41,14 +41,13 @@ export function checkHeadline(
   const isProbing = setup.reach.some(({ state }) => state === 'waiting' || state === 'probing')
   const sentence =
     setup.kind === 'new'
-      ? 'Swarmdeck does what is ticked, then creates the swarm. Untick what you want to do yourself.'
-      : 'Swarmdeck does what is ticked, then the machines join. Untick what you want to do yourself.'
+      ? 'Swarmdeck applies the selected fixes, then creates the swarm. Deselect any that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
+      : 'Swarmdeck applies the selected fixes, then adds the servers. Deselect any that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
   const said = (title: string): Headline => ({ title, sentence })
-  const checked =
-    read === 0 ? '' : total === 1 ? 'The machine is checked.' : `${read} of ${total} machines are checked.`
-  if (waits !== null) return said(`${checked} ${waits} to go on.`.trim())
-  if (isLooking) return said(read === 0 ? `Checking ${formatPlural(total, 'machine')}.` : checked)
-  if (isProbing) return said('Testing which machines reach each other.')
+  const checked = read === 0 ? '' : total === 1 ? 'Server checked.' : `${read} of ${total} servers checked.`
+  if (waits !== null) return said(`${checked} ${waits} to continue.`.trim())
+  if (isLooking) return said(read === 0 ? `Checking ${formatPlural(total, 'server')}.` : checked)
+  if (isProbing) return said('Testing connectivity between the servers.')
   const troubled = states.filter(({ id, open }) =>
     open.some(
       ({ severity, about }) =>
@@ -58,11 +57,11 @@ export function checkHeadline(
   if (troubled.length > 0) {
     const of = troubled.map(({ id }) => names.get(id) ?? id)
     return said(
-      `${of.length > 3 ? formatPlural(of.length, 'machine') : formatList(of)} ${of.length === 1 ? 'needs' : 'need'} your attention.`,
+      `${of.length > 3 ? formatPlural(of.length, 'server') : formatList(of)} ${of.length === 1 ? 'needs' : 'need'} your attention.`,
     )
   }
-  if (read < total) return said(checked === '' ? 'Nothing is checked yet.' : checked)
-  return said(total === 1 ? 'The machine can join.' : `All ${total} machines can join.`)
+  if (read < total) return said(checked === '' ? 'No servers have been checked yet.' : checked)
+  return said(total === 1 ? 'The server can join.' : `All ${total} servers can join.`)
 }
 
 export function runHeadline({ state, kind, choices }: Setup, operation: Operation | null): Headline {
@@ -71,14 +70,15 @@ export function runHeadline({ state, kind, choices }: Setup, operation: Operatio
   const failed = steps.find((each) => each.state === 'failed')
   if (state === 'running') {
     const isUndoing = operation?.action.kind === 'swarm.removeMachines'
-    const doing = isUndoing ? 'Taking back' : kind === 'new' ? 'Setting up' : 'Adding machines to'
+    const doing = isUndoing ? 'Undoing the setup of' : kind === 'new' ? 'Setting up' : 'Adding servers to'
     return {
       title: `${doing} ${choices.name}${steps.length === 0 ? '' : `: ${done} of ${steps.length} steps done`}.`,
-      sentence: 'It goes on when you leave this page; the bar at the bottom shows it everywhere.',
+      sentence: 'This continues if you leave the page. You can follow its progress in the bar at the bottom.',
     }
   }
   return {
-    title: failed === undefined ? 'The set-up stopped before its end.' : `Stopped: “${failed.title}” failed.`,
-    sentence: 'What is done stays done. Go on from here, or undo it.',
+    title:
+      failed === undefined ? 'The setup stopped before it finished.' : `Stopped: “${failed.title}” failed.`,
+    sentence: 'Completed steps are kept. You can resume the setup or undo it.',
   }
 }

@@ -1,4 +1,4 @@
-// What machines are called on the screens, how they are reached in one line, and which are there twice. Pure.
+// Display names, login strings and duplicate detection for servers.
 import { assertNever } from '../../../shared/errors.ts'
 import {
   machineEndpoint,
@@ -7,7 +7,7 @@ import {
   type SharedLogin,
 } from '../../../shared/model/setup.ts'
 
-/** Where the machine is, as typed. */
+/** The host as the user entered it. */
 export function machineHost({ way }: SetupMachine): string {
   switch (way.kind) {
     case 'shared':
@@ -15,13 +15,13 @@ export function machineHost({ way }: SetupMachine): string {
     case 'own':
       return way.endpoint.host
     case 'local':
-      return 'this machine'
+      return 'this computer'
     default:
       return assertNever(way)
   }
 }
 
-/** By machine id: its own host name once that was read, with the address where two have the same. */
+/** Names by server ID. Uses the hostname once it is known, and adds the address if it is not unique. */
 export function machineNames(setup: Setup): ReadonlyMap<string, string> {
   const read = new Map(setup.checks.map((each) => [each.machineId, each.facts?.hostname]))
   const hostnames = new Map(
@@ -42,7 +42,7 @@ export function machineNames(setup: Setup): ReadonlyMap<string, string> {
   )
 }
 
-/** As in `deploy@10.40.0.11:2222 through bastion.fra`. */
+/** For example, `deploy@10.40.0.11:2222 through bastion.fra`. */
 export function machineLogin(machine: SetupMachine, shared: SharedLogin): string {
   const way = machineEndpoint(machine, shared)
   if (way.kind === 'local') return way.socket
@@ -53,7 +53,7 @@ export function machineLogin(machine: SetupMachine, shared: SharedLogin): string
   return `${way.user}@${host}${port}${through.length === 0 ? '' : ` through ${through.join(', ')}`}`
 }
 
-/** Where it leads, the same for the same machine; as which login makes no difference. */
+/** Entries that point to the same server have the same key, regardless of the user name. */
 export function machineKey(machine: SetupMachine, shared: SharedLogin): string {
   const way = machineEndpoint(machine, shared)
   if (way.kind === 'local') return `local ${way.socket}`
@@ -61,7 +61,7 @@ export function machineKey(machine: SetupMachine, shared: SharedLogin): string {
   return [...way.jump, way].map(({ host, port }) => `${host.toLowerCase()}:${port}`).join(' ')
 }
 
-/** The machines that lead where an earlier one does, each with that one's id. */
+/** Maps the ID of each duplicate to the ID of the first entry for that server. */
 export function duplicates(
   machines: readonly SetupMachine[],
   shared: SharedLogin,

@@ -1,11 +1,11 @@
-// Which of the two pages an address opens. Pure.
+// Picks the wizard page for a URL.
 import type { Setup } from '../../../shared/model/setup.ts'
 
 export type SetupStepId = 'machines' | 'check'
 
 /**
- * The machines can be changed unless a run is under way; without one there is nothing to check. Addresses of older versions
- * name other steps: all of those are on the second page now.
+ * Servers cannot be edited during a run, and the check page needs at least one server. Step names from earlier
+ * releases all map to the check page.
  */
 export function pageOf(
   { state, choices }: Pick<Setup, 'state' | 'choices'>,

@@ -1,4 +1,3 @@
-// What people paste when they are asked for machines.
 import { describe, expect, it } from 'vitest'
 import { parseHosts, type ParsedHost } from './parseHosts.ts'
 
@@ -23,7 +22,7 @@ const reason = (text: string) => {
   return errors[0]?.reason
 }
 
-describe('one a line', () => {
+describe('one server per line', () => {
   it.each([
     ['fra-1', { host: 'fra-1' }],
     ['10.40.0.11', { host: '10.40.0.11' }],
@@ -40,24 +39,24 @@ describe('one a line', () => {
     ['fra-1,', { host: 'fra-1' }],
   ])('%s', (text, expected) => expect(only(text)).toEqual(host(expected)))
 
-  it('leaves out empty lines and comments, and counts them as lines', () => {
+  it('skips blank lines and comments but counts them in line numbers', () => {
     const { hosts, errors } = parseHosts('# Frankfurt\r\n\r\nfra-1\r\n// and\r\nfra-2:x\r\n')
     expect(hosts).toEqual([host({ host: 'fra-1', line: 3 })])
     expect(errors).toEqual([{ line: 5, text: 'fra-2:x', reason: 'Enter a port number.' }])
   })
 
-  it('takes several by commas, and all or none of a line', () => {
+  it('accepts comma-separated servers and rejects the whole line if one is invalid', () => {
     expect(parseHosts('fra-1, root@fra-2:22;fra-3').hosts.map((each) => each.host)).toEqual([
       'fra-1',
       'fra-2',
       'fra-3',
     ])
-    expect(reason('fra-1, fra 2')).toBe('Write one machine a line, or commas between several.')
+    expect(reason('fra-1, fra 2')).toBe('Enter one server per line, or separate them with commas.')
   })
 })
 
 describe('an Ansible inventory', () => {
-  it('gives its hosts with their logins, and nothing of its groups and variables', () => {
+  it('returns hosts with their logins and ignores groups and variables', () => {
     const { hosts, errors } = parseHosts(
       [
         '[managers]',
@@ -111,7 +110,7 @@ describe('ssh command lines', () => {
     ['ssh -p 2222 -l deploy root@fra-1 -p 23', { host: 'fra-1', user: 'deploy', port: 2222 }],
   ])('%s', (text, expected) => expect(only(text)).toEqual(host(expected)))
 
-  it('says what is missing in one', () => {
+  it('explains what is wrong with an invalid command', () => {
     expect(reason('ssh -p 2222')).toBe('This ssh command names no machine.')
     expect(reason('ssh -p')).toBe('-p has no value.')
     expect(reason('ssh fra-1 -p')).toBe('-p has no value.')
@@ -120,17 +119,17 @@ describe('ssh command lines', () => {
   })
 })
 
-describe('what is no machine', () => {
+describe('invalid input', () => {
   it.each([
     ['fra-1:70000', 'A port is between 1 and 65535.'],
     ['fra-1:', 'Enter a port number.'],
     ['@fra-1', 'Enter the login.'],
-    ['de ploy@fra-1', 'Write one machine a line, or commas between several.'],
+    ['de ploy@fra-1', 'Enter one server per line, or separate them with commas.'],
     ['fra_1/etc', 'A host name holds letters, digits, dots and hyphens only; no path.'],
-    ['10.0.0.1 fra-1', 'Write one machine a line, or commas between several.'],
+    ['10.0.0.1 fra-1', 'Enter one server per line, or separate them with commas.'],
   ])('%s', (text, expected) => expect(reason(text)).toBe(expected))
 
-  it('answers nothing for nothing', () => {
+  it('returns no hosts or errors for blank input', () => {
     expect(parseHosts(' \n\t\n')).toEqual({ hosts: [], errors: [] })
   })
 })

@@ -1,4 +1,4 @@
-// Reads machines from what was pasted: one a line, several by commas, whole ssh command lines, comments. Pure.
+// Parses a pasted server list: one per line or comma-separated, with support for ssh commands and comments.
 import {
   parseAddress,
   parseTarget,
@@ -8,13 +8,12 @@ import {
 
 export type { ParsedHop }
 export interface ParsedHost extends ParsedAddress {
-  /** 1 for the first line. */
+  /** Starts at 1. */
   readonly line: number
 }
 export interface HostError {
   readonly line: number
   readonly text: string
-  /** One sentence for the user. */
   readonly reason: string
 }
 export interface ParsedHosts {
@@ -22,10 +21,7 @@ export interface ParsedHosts {
   readonly errors: readonly HostError[]
 }
 
-/**
- * Every line is either read whole or told with its reason; a line with one unreadable item gives none of its machines,
- * so that nothing is half taken.
- */
+/** If any item on a line is invalid, the whole line is reported as an error and none of its servers is returned. */
 export function parseHosts(text: string): ParsedHosts {
   const hosts: ParsedHost[] = []
   const errors: HostError[] = []
@@ -44,7 +40,7 @@ export function parseHosts(text: string): ParsedHosts {
   return { hosts, errors }
 }
 
-/** Without comments, list marks and the prompt of a copied command. */
+/** Strips comments, list bullets and the shell prompt of a copied command. */
 const bare = (raw: string): string =>
   raw
     .replace(/(^|\s)(#|\/\/).*$/, '')
@@ -74,7 +70,7 @@ function parseLine(content: string, line: number): readonly ParsedHost[] | strin
     .filter((each) => each !== '')
   const read: ParsedHost[] = []
   for (const item of items) {
-    if (/\s/.test(item)) return 'Write one machine a line, or commas between several.'
+    if (/\s/.test(item)) return 'Enter one server per line, or separate them with commas.'
     const target = parseTarget(item)
     if (typeof target === 'string') return target
     read.push({ ...target, line, keyPath: null, jump: [] })
@@ -82,9 +78,9 @@ function parseLine(content: string, line: number): readonly ParsedHost[] | strin
   return read
 }
 
-// Lines of an Ansible inventory, which many people have a list of their machines in. Pure.
+// Many users already have their servers in an Ansible inventory, so that format is accepted too.
 
-/** `[managers]` begins hosts; what follows `[all:vars]` or `[web:children]` names none. Null: no such head. */
+/** `[managers]` starts a host section, but `[all:vars]` and `[web:children]` do not. Null for other lines. */
 function sectionOf(line: string): 'hosts' | 'other' | null {
   const [, name = '', kind] = /^\[([\w.-]+)(?::(vars|children|hosts))?\]$/.exec(line) ?? []
   if (name === '') return null
@@ -93,11 +89,11 @@ function sectionOf(line: string): 'hosts' | 'other' | null {
 
 interface InventoryHost {
   readonly name: string
-  /** As in `ansible_host`, without that prefix. */
+  /** Keys have the `ansible_` prefix removed. */
   readonly settings: ReadonlyMap<string, string>
 }
 
-/** `fra-1 ansible_host=10.40.0.11 ansible_user=deploy`; null for whatever reads otherwise. */
+/** Parses `fra-1 ansible_host=10.40.0.11 ansible_user=deploy`. Returns null for any other format. */
 function inventoryHost(line: string): InventoryHost | null {
   const [, name = '', settings = ''] = /^([^\s=]+)((?:\s+\w+=\S+)+)$/.exec(line) ?? []
   if (name === '') return null

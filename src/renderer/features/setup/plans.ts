@@ -1,27 +1,27 @@
-// What each machine becomes: what was chosen, else what is recommended, and what that many managers survive. Pure.
+// Resolves each server's role and describes the resulting fault tolerance.
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { MachinePlan, Setup, SetupChoices } from '../../../shared/model/setup.ts'
 import { formatPlural } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
 
-/** What is planned for a machine; what nobody chose is as recommended. */
+/** Falls back to the recommended role. */
 export const planOf = ({ choices, recommendation }: Setup, id: string): MachinePlan =>
   choices.plans[id] ?? {
     role: recommendation.managers.includes(id) ? 'manager' : 'worker',
     advertise: null,
   }
 
-/** Ids of the managers in the order of the machines. */
+/** Returns server IDs in list order. */
 export const managersOf = (setup: Setup): readonly string[] =>
   setup.choices.machines.flatMap(({ id }) => (planOf(setup, id).role === 'manager' ? [id] : []))
 
-/** One machine's plan changed. Every role is written down, so that the others do not move with the recommendation. */
+/** Saves the role of every server, so that the others do not change along with the recommendation. */
 export function withPlan(setup: Setup, id: string, part: Partial<MachinePlan>): Pick<SetupChoices, 'plans'> {
   const plans = Object.fromEntries(setup.choices.machines.map((each) => [each.id, planOf(setup, each.id)]))
   return { plans: { ...plans, [id]: { ...planOf(setup, id), ...part } } }
 }
 
-/** The machine that a new swarm is made on; null where that is not known, or machines join one. */
+/** The server that creates the swarm. Null if it is not known yet or the swarm already exists. */
 export const founderOf = ({ steps }: Setup): string | null =>
   steps.find(({ commands }) => commands.some((line) => line.includes('swarm init')))?.machineId ?? null
 
@@ -31,7 +31,7 @@ export interface ManagersWords {
   readonly sentence: string
 }
 
-/** @param existing nodes of the swarm that is joined */
+/** @param existing node counts of the existing swarm */
 export function managersWords(
   setup: Setup,
   existing: { readonly managers: number; readonly workers: number },
@@ -47,7 +47,7 @@ export function managersWords(
     return {
       status: 'bad',
       title: 'No manager',
-      sentence: 'A swarm needs at least one: choose it on the left.',
+      sentence: 'A swarm needs at least one manager. Choose one in the server list.',
     }
   const said = (status: Status, title: string, sentence: string): ManagersWords => ({
     status,
@@ -55,23 +55,37 @@ export function managersWords(
     sentence: isRecommended && recommendation.text !== '' ? recommendation.text : sentence,
   })
   const may = total - majority(total)
-  const title = may === 0 ? 'None may fail' : may === 1 ? 'One may fail' : `${may} may fail`
+  const title =
+    may === 0
+      ? 'No fault tolerance'
+      : may === 1
+        ? 'Tolerates 1 manager failure'
+        : `Tolerates ${may} manager failures`
   if (total === 1)
     return machines < 3
-      ? said('idle', 'One manager', 'While it is down, services go on, but nothing can be changed.')
-      : said('warn', title, 'While the only manager is down, nothing can be changed or moved. Choose three.')
+      ? said('idle', 'One manager', 'If it goes down, services keep running but you cannot change anything.')
+      : said(
+          'warn',
+          title,
+          'If the only manager goes down, nothing can be changed or rescheduled. Choose three managers.',
+        )
   if (total % 2 === 0)
     return said(
       'warn',
       title,
-      `${total} managers survive no more than ${total - 1} do. Choose an odd number.`,
+      `${total} managers tolerate no more failures than ${total - 1}. Choose an odd number.`,
     )
-  if (total > 7) return said('warn', title, 'More than 7 managers slow every change; 5 survive two failures.')
+  if (total > 7)
+    return said(
+      'warn',
+      title,
+      'More than 7 managers slow down every change. Five are enough to tolerate two failures.',
+    )
   return said(
     'ok',
     title,
     machines === total
-      ? `All ${total} are managers. They run services, too.`
-      : `${majority(total)} of ${formatPlural(total, 'manager')} must be up to change anything.`,
+      ? `All ${total} servers are managers. They also run services.`
+      : `Changes need a majority (quorum): ${majority(total)} of ${formatPlural(total, 'manager')} must be up.`,
   )
 }

@@ -1,4 +1,3 @@
-// What pages outside a set-up ask of the set-ups.
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../../shared/contract/index.ts'
 
@@ -6,7 +5,6 @@ export const setupKeys = {
   list: ['setups'] as const,
 }
 
-/** How often a list with a run in it is read again, milliseconds. */
 const whileRunningMs = 3_000
 
 export const setupsQuery = (client: Client) =>

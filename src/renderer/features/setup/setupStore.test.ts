@@ -1,4 +1,3 @@
-// Choices are on the screen at once, are saved in their order, and are not lost where the program refuses them.
 import { describe, expect, it, vi } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -29,7 +28,7 @@ function program(first: Setup = draft()) {
     yield now
     for (;;) yield await new Promise<Setup>((resolve) => (push = resolve))
   }
-  // The store calls only these; a whole client would hide that.
+  // The store calls only these methods. A full fake client would hide that.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = { setup: { change, watch } } as unknown as Client
   const wire = liveValue<WireStatus>({ state: 'open' })
@@ -49,8 +48,8 @@ function program(first: Setup = draft()) {
 const read = async (page: ReturnType<typeof program>) =>
   vi.waitFor(() => expect(page.store.get().setup).not.toBeNull(), 20_000)
 
-describe('a choice', () => {
-  it('is shown at once and saved', async () => {
+describe('a change', () => {
+  it('is shown immediately and saved', async () => {
     const page = program()
     await read(page)
     page.store.change({ name: 'ams' })
@@ -62,7 +61,7 @@ describe('a choice', () => {
     page.close()
   })
 
-  it('waits with the others while one is under way', async () => {
+  it('is batched with others while a request is in flight', async () => {
     const page = program()
     await read(page)
     page.state.hold = true
@@ -78,7 +77,7 @@ describe('a choice', () => {
     page.close()
   })
 
-  it('is not overwritten by an older document of the stream', async () => {
+  it('is not overwritten by an older update from the stream', async () => {
     const page = program()
     await read(page)
     page.store.change({ name: 'ams' })
@@ -89,7 +88,7 @@ describe('a choice', () => {
     page.close()
   })
 
-  it('that is refused stays on the screen, says why, and goes with the next one', async () => {
+  it('stays visible after a failed save and is resent with the next change', async () => {
     const page = program()
     await read(page)
     page.state.refuse = new AppError('setup.running', 'The run is under way.')
@@ -105,7 +104,7 @@ describe('a choice', () => {
     page.close()
   })
 
-  it('made while the program was away is saved once it is back', async () => {
+  it('is saved after reconnecting if it was made while disconnected', async () => {
     const page = program()
     await read(page)
     page.state.refuse = new AppError('rpc.disconnected', 'The link to the program is gone.')

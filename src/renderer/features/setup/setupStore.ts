@@ -1,5 +1,5 @@
-// One set-up as the page holds it: the program's document, with what was chosen and is not yet saved laid over it. Every
-// change is sent at once; while one is under way the next ones wait together, so that typing costs no queue.
+// Holds the saved setup with unsaved changes applied on top. Changes are sent immediately. While a request is
+// in flight, later changes are merged into one batch, so that typing does not build up a queue.
 import type { Client } from '../../../shared/contract/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -9,33 +9,31 @@ import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 import type { WireStatus } from '../../api/wireStatus.ts'
 
 export type ChoicesPatch = Partial<SetupChoices>
-/** What is chosen anew, or how it follows from what is chosen now. */
 export type Choose = ChoicesPatch | ((setup: Setup) => ChoicesPatch)
 
 export interface SetupPicture {
-  /** Null until it was read. */
+  /** Null until loaded. */
   readonly setup: Setup | null
-  /** Why it cannot be read. */
+  /** Set if loading failed. */
   readonly error: AppErrorData | null
   readonly saving: 'saved' | 'saving' | 'refused'
-  /** Why the last change was not saved; what was chosen stays on the screen and is sent again with the next change. */
+  /** After a failed save, the change stays visible and is sent again with the next one. */
   readonly refused: AppErrorData | null
 }
 
 export interface SetupStore extends LiveValue<SetupPicture> {
-  /** Follows the document until the returned function is called. */
+  /** Watches the setup until the returned function is called. */
   readonly open: () => () => void
   readonly change: (choose: Choose) => void
-  /** Once all that was chosen is saved. Throws why it is not. */
+  /** Resolves once all changes are saved, and rejects if saving fails. */
   readonly saved: () => Promise<void>
-  /** Sends again what was refused. */
+  /** Resends the changes that failed to save. */
   readonly retry: () => void
 }
 
 export function createSetupStore(client: Client, wire: LiveValue<WireStatus>, id: string): SetupStore {
   const value = liveValue<SetupPicture>({ setup: null, error: null, saving: 'saved', refused: null })
   let known: Setup | null = null
-  /** Chosen but not sent, and sent but not answered. */
   let waiting: ChoicesPatch | null = null
   let sent: ChoicesPatch | null = null
   let sending: Promise<void> | null = null
@@ -45,7 +43,7 @@ export function createSetupStore(client: Client, wire: LiveValue<WireStatus>, id
     value.set({ ...value.get(), ...part, setup })
   }
   const accept = (setup: Setup) => {
-    // The answer to a change and the stream come by different ways: the newer one stays.
+    // Responses and stream updates can arrive out of order, so keep the newer one.
     if (known !== null && setup.updatedAt < known.updatedAt) return
     known = setup
     show({ error: null })
@@ -63,7 +61,7 @@ export function createSetupStore(client: Client, wire: LiveValue<WireStatus>, id
         sent = null
         accept(answer)
       } catch (error) {
-        // What is newer stays on top.
+        // Newer changes take precedence over the failed batch.
         waiting = { ...batch, ...take() }
         sent = null
         show({ saving: 'refused', refused: errorData(error) })

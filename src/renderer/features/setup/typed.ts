@@ -1,8 +1,7 @@
-// Machines that were typed and not taken in yet, kept on this computer, so that a reload or a restart loses none of them.
+// Keeps typed server addresses in localStorage until they are added, so that they survive a reload or restart.
 
 const key = (setupId: string): string => `swarmdeck.setup.${setupId}.typed`
 
-/** Empty where there is nothing. */
 export function typedIn(setupId: string): string {
   try {
     return localStorage.getItem(key(setupId)) ?? ''
@@ -11,12 +10,11 @@ export function typedIn(setupId: string): string {
   }
 }
 
-/** @param text empty once it is taken in, or emptied */
 export function keepTyped(setupId: string, text: string): void {
   try {
     if (text === '') localStorage.removeItem(key(setupId))
     else localStorage.setItem(key(setupId), text)
   } catch {
-    // A browser without storage: it lasts as long as the page is open.
+    // Without browser storage, the input lasts only while the page is open.
   }
 }

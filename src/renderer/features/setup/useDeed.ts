@@ -1,4 +1,4 @@
-// Something that a button asks of the program: one at a time, its error kept until the next try.
+// Tracks the busy and error state of a button's request. The error remains until the next attempt.
 import { useCallback, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { errorData } from '../../api/followStream.ts'
@@ -6,7 +6,7 @@ import { errorData } from '../../api/followStream.ts'
 export interface Deed {
   readonly busy: boolean
   readonly error: AppErrorData | null
-  /** Answers whether it was done. */
+  /** Resolves to true on success. Never rejects. */
   readonly run: (work: () => Promise<unknown>) => Promise<boolean>
   readonly clear: () => void
 }

@@ -1,4 +1,3 @@
-// The nodes of the swarm that machines join, as far as its picture is live; none for a new swarm.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
 import { noObjects, type ClusterObjects } from '../../api/applyChanges.ts'
@@ -7,7 +6,7 @@ import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 
 const none = liveValue(noObjects)
 
-/** Without those that this set-up took in. */
+/** The live nodes of the target swarm, excluding those that this setup added. Empty for a new swarm. */
 export function useNodesJoined({ kind, connectionId, inside, places }: Setup): readonly SwarmNode[] {
   const store = useLiveCluster(kind === 'join' ? (connectionId ?? '') : '')
   const picture: LiveValue<ClusterObjects> = store ?? none

@@ -1,4 +1,4 @@
-// Begins a set-up and opens it: a new swarm, or machines for one that exists.
+// Creates a setup and opens the wizard.
 import { useCallback, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { tellFailure } from '../connections/tellFailure.ts'
 
 export interface StartSetup {
-  /** With a connection's id: machines for its swarm. A failure is told in a notice. */
+  /** Pass a connection ID to add servers to an existing swarm. Failures are shown as a notification. */
   readonly start: (connectionId?: string) => Promise<void>
   readonly busy: boolean
 }

@@ -1,4 +1,3 @@
-// What is found on the machines of a draft and between them, and when it is looked for anew.
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -24,14 +23,13 @@ beforeEach(async () => {
   ;({ machines } = ground)
 })
 
-/** Nothing is wrong with this machine. */
 const sound = async (name: string) => ({
   facts: soundFacts(name, machines.machine(name).address),
   findings: [],
 })
 
-describe('a check', () => {
-  it('looks at all machines, then at who reaches whom with the roles and addresses that are recommended', async () => {
+describe('checking servers', () => {
+  it('checks every server, then tests connectivity with the recommended roles and addresses', async () => {
     const probes = fakeProbes(sound)
     const program = await start({ probes })
     const { setups } = program
@@ -54,7 +52,7 @@ describe('a check', () => {
     expect(setups.get(id).checks[0]?.findings).toMatchObject([{ about: 'reachability', severity: 'fine' }])
   })
 
-  it('of one machine leaves what is known of the others; another role is tried anew by itself', async () => {
+  it('keeps other results when one server is rechecked, and retests connectivity after a role change', async () => {
     const probes = fakeProbes(sound)
     const program = await start({ probes })
     const id = await checkedDraft(program, ['m1', 'm2', 'm3'], 1)
@@ -72,7 +70,7 @@ describe('a check', () => {
     )
   })
 
-  it('logs in anew where the login may not use Docker, as a group holds for new logins only', async () => {
+  it('logs in again if the user has no Docker access, to pick up group changes', async () => {
     const logins: Record<string, Set<Host>> = { m1: new Set(), m2: new Set() }
     const probes = fakeProbes(async (name, host) => {
       logins[name]?.add(host)
@@ -93,7 +91,7 @@ describe('a check', () => {
     expect([logins['m1']?.size, logins['m2']?.size]).toEqual([1, 2])
   })
 
-  it('that is stopped ends with what was finished', async () => {
+  it('keeps only the finished results when stopped', async () => {
     const probes = fakeProbes(async (name) => {
       if (name === 'm2') await new Promise((resolve) => setTimeout(resolve, 200))
       return sound(name)
@@ -105,10 +103,10 @@ describe('a check', () => {
     await eventually(() => expect(setups.get(id).checks[0]?.state).toBe('done'))
     setups.session(id).stopChecking()
     expect(setups.get(id).checks.map(({ machineId }) => machineId)).toEqual(['m1'])
-    expect(setups.get(id).notReady?.message).toContain('m2 is not checked yet')
+    expect(setups.get(id).notReady?.message).toContain('m2 has not been checked yet')
   })
 
-  it('forgets a machine that is reached another way now', async () => {
+  it('discards the result for a server whose connection settings changed', async () => {
     const program = await start()
     const id = await checkedDraft(program, ['m1', 'm2'], 1)
     const after = await program.setups.change(id, {
@@ -118,7 +116,7 @@ describe('a check', () => {
     expect(after.reach).toEqual([])
   })
 
-  it('that fails by itself is a finding, and stops the set-up', async () => {
+  it('reports a failed check as a blocking finding', async () => {
     const probes = fakeProbes(async () => {
       throw new AppError('ssh.unreachable', 'm1 does not answer.')
     })
@@ -134,7 +132,7 @@ describe('a check', () => {
     expect(setups.get(id).notReady?.message).toContain('m1: m1 does not answer.')
   })
 
-  it('finds a pair that cannot talk: that stops the set-up until it is mended or accepted', async () => {
+  it('blocks the setup until a connectivity problem is fixed or accepted', async () => {
     let blocked = true
     const probes = fakeProbes(sound, (from, to, port) =>
       blocked && from === 'm1' && to === 'm2' && port === 'data' ? { state: 'blocked', arrived: 0 } : null,
@@ -144,7 +142,7 @@ describe('a check', () => {
     const id = await draftOf(program, ['m1', 'm2'])
     setups.session(id).check(undefined)
     await eventually(() =>
-      expect(setups.get(id).notReady?.message).toContain('m1: Does not reach m2 on 4789/udp.'),
+      expect(setups.get(id).notReady?.message).toContain('m1: Cannot reach m2 on 4789/udp.'),
     )
     await setups.change(id, { accepted: ['m1/reachability'] })
     expect(setups.get(id)).toMatchObject({ notReady: null, steps: { length: 4 } })

@@ -1,4 +1,4 @@
-// The check of a set-up: every machine for itself, all at once; then all of them side by side. Nothing of it is written down.
+// Checks each server in parallel, then runs the cross-server checks. Results are held only in memory.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
@@ -7,15 +7,13 @@ import { reachFindings } from '../reachFindings.ts'
 import { memberCheck } from './members.ts'
 import { SideBySide, type SideBySideParts } from './sideBySide.ts'
 
-/** How many machines are looked at at once. */
 const atOnce = 16
 
 export interface CheckingParts extends SideBySideParts {
-  /** The next use of the machine's link logs in anew. */
+  /** Forces a new login the next time the server is used. */
   readonly loginAnew: (machineId: string) => void
 }
 
-/** Owns what was found. */
 export class Checking {
   readonly #parts: CheckingParts
   readonly #sideBySide: SideBySide
@@ -44,12 +42,12 @@ export class Checking {
     return this.#sideBySide.nodeAddresses
   }
 
-  /** What each machine tells of itself, in the order of the choices: all that roles and addresses rest on. */
+  /** Results without the cross-server findings. Roles and addresses are recommended from these alone. */
   get own(): MachineCheck[] {
     return [...this.#found.values()]
   }
 
-  /** With what shows side by side; then the members of the swarm that is joined, so that their names are known. */
+  /** Results including the cross-server findings, followed by the existing nodes so that their names are known. */
   checks(machineIds: readonly string[]): MachineCheck[] {
     const members = this.#sideBySide.members.map(memberCheck)
     const names = new Map(
@@ -68,14 +66,14 @@ export class Checking {
   }
 
   /**
-   * Looks at these machines, or at all, then at all side by side; with none given, at that only.
-   * Errors: `input.invalid` for a machine that is not there.
+   * Checks the given servers (all if undefined), then runs the cross-server checks. An empty list runs only
+   * the cross-server checks. Throws `input.invalid` for an unknown server.
    */
   check(machineIds: readonly string[] | undefined): void {
     const all = this.#parts.scene().machineIds
     const strange = machineIds?.findIndex((id) => !all.includes(id)) ?? -1
     if (strange >= 0) {
-      throw new AppError('input.invalid', 'That machine is not in this set-up.', {
+      throw new AppError('input.invalid', 'That server is not part of this setup.', {
         field: `machineIds.${strange}`,
       })
     }
@@ -85,7 +83,7 @@ export class Checking {
     this.#parts.onChange()
   }
 
-  /** Ends what is under way; what was not finished is as if never begun. */
+  /** Cancels running checks and discards their partial results. */
   stop(): void {
     this.#sideBySide.end()
     for (const job of this.#jobs.values()) job.abort(stopped())
@@ -94,7 +92,7 @@ export class Checking {
     this.#parts.onChange()
   }
 
-  /** What was found does not hold any more: the machine is gone, or reached another way. */
+  /** Discards the results for servers that were removed or whose connection settings changed. */
   forget(isStale: (machineId: string) => boolean): void {
     const stale = this.own.filter(({ machineId }) => isStale(machineId))
     if (stale.length === 0) return
@@ -107,7 +105,7 @@ export class Checking {
     if (this.#jobs.size === 0) this.#sideBySide.reconsider(this.own)
   }
 
-  /** Other roles or addresses ask for other probes. */
+  /** Call after roles or addresses change, because they determine which ports are probed. */
   reconsider(): void {
     if (this.#jobs.size === 0) this.#sideBySide.reconsider(this.own)
   }
@@ -117,7 +115,7 @@ export class Checking {
     const job = new AbortController()
     this.#jobs.set(machineId, job)
     const before = this.#found.get(machineId)?.facts ?? null
-    const step = 'Waits for its turn'
+    const step = 'Queued'
     let shown: MachineCheck = { machineId, state: 'waiting', step, at: null, facts: before, findings: [] }
     const show = (check: Partial<MachineCheck>): void => {
       if (job.signal.aborted) return
@@ -130,7 +128,7 @@ export class Checking {
     try {
       release = await this.#slots.take(job.signal)
       show({ state: 'checking', step: 'Logging in' })
-      // Somebody may have added the login to the group docker or sudo since: a group holds for new logins only.
+      // The user may have been added to the docker or sudo group since. That takes effect only on a new login.
       if (before?.docker.permitted === false || before?.root === 'none') this.#parts.loginAnew(machineId)
       const host = this.#parts.host(machineId)
       const onStep = (step: string): void => show({ step })

@@ -1,10 +1,9 @@
-// What the nodes of the swarm that is joined decide for a new machine: the network that it is reached on.
 import { expect, it } from 'vitest'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { fakeProbes, soundFacts } from '../../../../testing/setup/probesFixture.ts'
 import { besideSwarm, draftOf, playground } from '../../../../testing/setup/programFixture.ts'
 
-it('A machine that joins is reached on the network of the nodes, though none of them has a link', async () => {
+it('puts a joining server on the network of the existing nodes, even if none of them has a connection', async () => {
   const ground = await playground(2)
   const inside = ground.machines.machine('m2').address
   const probes = fakeProbes(async (id) => {

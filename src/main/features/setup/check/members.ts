@@ -1,4 +1,4 @@
-// The swarm that machines are added to: which it is, and its nodes, so that new machines are tried against them, too.
+// Reads the existing swarm and its nodes, so that new servers can be tested against them.
 import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -7,9 +7,9 @@ import { clusterInfo } from '../../../core/state/read/info.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { Probes } from '../probe/probes.ts'
 
-/** A node that is in the swarm already, with the link to it. */
+/** A node that is already in the swarm. */
 export interface Member {
-  /** `node:ID`, so that no machine of the draft is called the same. */
+  /** `node:ID`. The prefix prevents collisions with the IDs of the draft's servers. */
   readonly id: string
   readonly name: string
   readonly address: string
@@ -21,24 +21,23 @@ export interface Member {
 export interface JoinedSwarm {
   readonly swarmId: string
   readonly dataPathPort: number
-  /** All that are in it. */
   readonly nodeIds: readonly string[]
-  /** Where its nodes reach each other, also those without a link; without what this set-up has joined itself. */
+  /** Advertised addresses, including nodes without a connection. Excludes nodes that this setup added. */
   readonly addresses: readonly string[]
   readonly members: readonly Member[]
 }
 
-/** With every node as a partner the pairs would be too many to try; managers come first. */
+/** Probing every pair of nodes would take too long in a large swarm. Managers are chosen first. */
 const mostMembers = 12
 
 export const memberId = (nodeId: string): string => `node:${nodeId}`
-/** Null for a machine of the draft. */
+/** Returns null if the ID belongs to a server in the draft. */
 export const memberNodeId = (id: string): string | null => (id.startsWith('node:') ? id.slice(5) : null)
 
 /**
- * GET /info, /swarm and /nodes on the connected manager, and a look at each node over its link. A node without a link is
- * left out. Errors: those of the connection, `swarm.*`.
- * @param except nodes that this set-up has joined itself
+ * Reads /info, /swarm and /nodes from the connected manager, then inspects each node. Nodes without a
+ * connection are skipped. Throws connection errors and `swarm.*`.
+ * @param excludedNodeIds nodes that this setup added
  */
 export async function readJoinedSwarm(
   engine: Engine,
@@ -76,8 +75,8 @@ export async function readJoinedSwarm(
 }
 
 /**
- * So that whoever shows the probes knows the member's name, and what its way to the others carries: the address it
- * advertises comes first. Nothing is found about it: it works already.
+ * Exposes an existing node's name and MTU as a check result, with its advertised address first. It has no
+ * findings, because the node already works.
  */
 export const memberCheck = ({ id, address, facts }: Member): MachineCheck => ({
   machineId: id,

@@ -1,4 +1,3 @@
-// Whom the probes of who reaches whom take for a member of a swarm: nothing of ours may take such a machine's ports.
 import { expect, it } from 'vitest'
 import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import { swarmOptions } from '../../../../shared/model/setup.ts'
@@ -8,7 +7,7 @@ import { SideBySide } from './sideBySide.ts'
 
 const states: ReadonlyArray<MachineFacts['swarm']['state']> = ['inactive', 'pending', 'active']
 
-it('A machine that is half joined counts as a member, as its engine has the ports or wants them at any moment', async () => {
+it('treats a partially joined server as a member, so that probes do not bind its ports', async () => {
   const probes = fakeProbes(async () => ({ facts: null, findings: [] }))
   const address = (index: number) => `10.0.0.${index + 1}`
   const found = states.map((state, index): MachineCheck => {
@@ -44,7 +43,7 @@ it('A machine that is half joined counts as a member, as its engine has the port
   ])
 })
 
-it('A machine that joins a swarm of which no node can be asked is told so, and is not held up for it', async () => {
+it('warns but does not block if no existing node is reachable', async () => {
   const facts = soundFacts('m1', '10.0.0.1')
   const sideBySide = new SideBySide({
     probes: fakeProbes(async () => ({ facts: null, findings: [] })),
@@ -65,7 +64,7 @@ it('A machine that joins a swarm of which no node can be asked is told so, and i
   expect(sideBySide.findings('m1').at(-1)).toMatchObject({ about: 'reachability', severity: 'warning' })
 })
 
-it('Other address pools are looked at again without trying who reaches whom once more', async () => {
+it('does not retest connectivity when only the address pools change', async () => {
   const probes = fakeProbes(async () => ({ facts: null, findings: [] }))
   let options = swarmOptions.parse({})
   const ids = ['m1', 'm2']

@@ -1,4 +1,4 @@
-// What shows only with all machines side by side: clones, clocks, another swarm, and who reaches whom.
+// Checks that compare servers: clones, clock skew, swarm membership and connectivity.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
 import type { Log } from '../../../core/deps.ts'
@@ -13,11 +13,11 @@ import { pause } from '../../../../shared/util/pause.ts'
 
 export interface CheckScene {
   readonly machineIds: readonly string[]
-  /** As chosen or recommended; without those of which nothing is known. */
+  /** Chosen or recommended address by server ID. Servers without a known address are omitted. */
   readonly addresses: ReadonlyMap<string, string>
   readonly managers: ReadonlySet<string>
   readonly options: RunScene['options']
-  /** The swarm that machines of this set-up are in already, where a run has begun. */
+  /** Set if an earlier run has already added servers to a swarm. */
   readonly begun: { readonly swarmId: string; readonly nodeIds: readonly string[] } | null
 }
 
@@ -25,14 +25,14 @@ export interface SideBySideParts {
   readonly probes: Probes
   readonly log: Log
   readonly host: (machineId: string) => Host
-  /** As the choices say now. */
+  /** Reflects the current choices. */
   readonly scene: () => CheckScene
-  /** The swarm that is joined; null for a new one. */
+  /** Resolves to null if the setup creates a new swarm. */
   readonly joined: (signal: AbortSignal) => Promise<JoinedSwarm | null>
   readonly onChange: () => void
 }
 
-/** The user clicks through roles: who reaches whom is tried again only once that has come to rest. Milliseconds. */
+/** Avoids retesting connectivity on every click while the user changes roles. */
 const restMs = 400
 
 export class SideBySide {
@@ -40,7 +40,7 @@ export class SideBySide {
   #across: ReadonlyMap<string, readonly Finding[]> = new Map()
   #probes: ReadonlyMap<string, ReachProbe> = new Map()
   #joined: JoinedSwarm | null = null
-  /** What the probes rest on, as one text; empty while there are none. */
+  /** The serialized inputs of the current probes. Empty if there are no probes. */
   #tried = ''
   #underway: AbortController | null = null
   #isAlone = false
@@ -57,7 +57,7 @@ export class SideBySide {
     return [...this.#probes.values()]
   }
 
-  /** There was nobody to try it with: a single machine, and no node of the swarm that it joins can be asked. */
+  /** True if there is only one server and no reachable swarm node to test it against. */
   get isAlone(): boolean {
     return this.#isAlone
   }
@@ -66,17 +66,17 @@ export class SideBySide {
     return this.#joined?.members ?? []
   }
 
-  /** Where the nodes of the swarm that is joined reach each other, as last read. */
+  /** The advertised addresses of the existing nodes, as last read. */
   get nodeAddresses(): readonly string[] {
     return this.#joined?.addresses ?? []
   }
 
-  /** Each stands in place of the machine's own finding about the same. */
+  /** These replace the server's own findings on the same topic. */
   findings(machineId: string): readonly Finding[] {
     return this.#across.get(machineId) ?? []
   }
 
-  /** Tries it with what is known of each machine now. Never rejects. */
+  /** Never rejects. */
   async begin(done: readonly MachineCheck[], afterMs = 0): Promise<void> {
     this.#underway?.abort(ended())
     const underway = new AbortController()
@@ -96,14 +96,14 @@ export class SideBySide {
     }
   }
 
-  /** Other roles or addresses ask for other probes; other address pools only for another look at what is known. */
+  /** Probes again if roles or addresses changed. A change of address pools only reevaluates the known facts. */
   reconsider(done: readonly MachineCheck[]): void {
     if (this.#tried === '') return
     if (this.#tried !== wanted(this.#parts.scene())) void this.begin(done, restMs)
     else if (this.#underway === null) this.#compare(done)
   }
 
-  /** Ends what is under way. @param forget what was found does not hold any more, of one machine or of all */
+  /** @param isStale selects the servers whose results are discarded */
   end(forget?: (machineId: string) => boolean): void {
     this.#underway?.abort(ended())
     this.#underway = null
@@ -148,7 +148,7 @@ export class SideBySide {
     const own = done.flatMap(({ machineId: id, facts }): ReachMachine[] => {
       const address = addresses.get(id)
       if (facts === null || address === undefined) return []
-      // One that is half joined holds its ports already, or wants them at any moment.
+      // A partially joined server has already bound the swarm ports, or is about to.
       const member = facts.swarm.state === 'active' || facts.swarm.state === 'pending'
       const host = this.#parts.host(id)
       return [{ id, name: facts.hostname, host, facts, address, manager: managers.has(id), member }]
@@ -156,10 +156,9 @@ export class SideBySide {
     return own.length === 0 ? [] : [...own, ...this.members.map((each) => ({ ...each, member: true }))]
   }
 
-  /** Nothing can be said of who reaches whom: every machine tells that. */
   #failed(error: unknown): void {
-    const said = toAppError(error, 'Who reaches whom')
-    this.#parts.log('warn', 'Who reaches whom could not be tried', { code: said.code, error: said.message })
+    const said = toAppError(error, 'The connectivity test')
+    this.#parts.log('warn', 'The connectivity test could not run', { code: said.code, error: said.message })
     this.#add({
       about: 'reachability',
       severity: 'warning',
@@ -178,9 +177,9 @@ export class SideBySide {
 const untried: Finding = {
   about: 'reachability',
   severity: 'warning',
-  text: 'Whether the swarm’s nodes reach it was not tried',
+  text: 'Connectivity with the existing nodes was not tested',
   reason:
-    'None of them can be reached from here. “Test links” on the Nodes page says why. The run itself tries the overlay.',
+    'Swarmdeck cannot connect to any of them. Test the connections on the Nodes page to find out why. The setup run still tests the overlay network.',
   remedies: [],
   error: null,
 }

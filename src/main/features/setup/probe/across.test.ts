@@ -1,4 +1,4 @@
-// Machines side by side: clones, clocks, names, addresses, packet sizes, and swarms they are in already.
+/** A healthy server with a unique address, unless overridden. */
 import { describe, expect, it } from 'vitest'
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import { acrossMachines } from './across.ts'
@@ -6,7 +6,6 @@ import { answering, seenOn, type EngineWords } from '../../../../testing/setup/s
 import { findingsOf } from './machine/lookAtMachine.ts'
 import type { AcrossScene } from './probes.ts'
 
-/** A sound machine with an address of its own, but for what is given. */
 function check(id: string, words: EngineWords = {}, more: Partial<MachineFacts> = {}): MachineCheck {
   const number = Number(id.slice(1))
   const seen = seenOn('debianSid', answering({ id: `engine-${id}`, ...words }))
@@ -25,8 +24,8 @@ const of = (
     .get(id)
     ?.find((each) => each.about === about)
 
-describe('machines side by side', () => {
-  it('have nothing against each other where all differ as they should', () => {
+describe('comparing servers', () => {
+  it('finds no problems among distinct, healthy servers', () => {
     const found = [
       ...acrossMachines([check('m1'), check('m2'), check('m3')], { joins: null }).values(),
     ].flat()
@@ -34,10 +33,13 @@ describe('machines side by side', () => {
     expect(found.filter(({ severity }) => severity !== 'fine')).toEqual([])
   })
 
-  it('are found to be copies of one, with the way to a new identity', () => {
+  it('detects clones and offers to generate a new engine ID', () => {
     const checks = [check('m1', { id: 'same' }), check('m2', { id: 'same' }), check('m3')]
     const found = of(checks, 'm1', 'identity')
-    expect(found).toMatchObject({ severity: 'blocking', text: 'Its engine has the same id as fra-2’s' })
+    expect(found).toMatchObject({
+      severity: 'blocking',
+      text: 'The Docker engine ID is the same as on fra-2',
+    })
     expect(found?.remedies[0]?.commands).toEqual([
       'data=$(docker info --format "{{.DockerRootDir}}")',
       'service docker stop',
@@ -49,14 +51,14 @@ describe('machines side by side', () => {
     expect(of(checks, 'm3', 'identity')?.severity).toBe('fine')
   })
 
-  it('are found to be one machine that is in the list twice', () => {
+  it('detects a server that is listed twice', () => {
     const twin = { ...check('m1', { id: 'same' }), machineId: 'm9' }
     const found = of([check('m1', { id: 'same' }), twin], 'm9', 'identity')
     expect(found).toMatchObject({ severity: 'blocking', remedies: [] })
     expect(found?.text).toContain('in the list twice')
   })
 
-  it('may not share a host name', () => {
+  it('warns about duplicate hostnames', () => {
     const checks = [
       check('m1', {}, { hostname: 'debian' }),
       check('m2', {}, { hostname: 'debian' }),
@@ -64,13 +66,13 @@ describe('machines side by side', () => {
     ]
     expect(of(checks, 'm2', 'hostname')).toMatchObject({
       severity: 'warning',
-      text: 'Its host name debian is another machine’s too',
+      text: 'The hostname debian is also used by another server',
     })
     expect(of(checks, 'm2', 'hostname')?.remedies[0]?.commands).toContain('hostname debian-2')
     expect(of(checks, 'm3', 'hostname')?.severity).toBe('fine')
   })
 
-  it('have their clocks measured against the one here, or against theirs where they agree and it does not', () => {
+  it('compares clocks with this computer, unless the servers outvote it', () => {
     const ahead = [check('m1'), check('m2', {}, { clockOffsetMs: 95_000 })]
     expect(of(ahead, 'm2', 'clock')).toMatchObject({ severity: 'blocking', text: 'The clock is 95 s ahead' })
     expect(of(ahead, 'm1', 'clock')?.severity).toBe('fine')
@@ -81,7 +83,7 @@ describe('machines side by side', () => {
       check('m3', {}, { clockOffsetMs: 52_000 }),
     ]
     expect(of(wrongHere, 'm1', 'clock')?.severity).toBe('fine')
-    expect(of(wrongHere, 'm1', 'clock')?.text).toContain('the one here that differs')
+    expect(of(wrongHere, 'm1', 'clock')?.text).toContain('this computer’s clock differs')
     const behind = of(wrongHere, 'm3', 'clock')
     expect(behind).toMatchObject({ severity: 'warning', text: 'The clock is 8 s behind the others' })
   })
@@ -99,18 +101,18 @@ describe('machines side by side', () => {
         ],
       },
     )
-  it('behind one NAT are told which address is theirs alone', () => {
+  it('suggests a unique address for servers that share a NAT address', () => {
     const checks = [behindNat('m1', '192.168.56.11'), behindNat('m2', '192.168.56.12')]
     expect(of(checks, 'm1', 'address')).toMatchObject({
       severity: 'warning',
-      text: '10.0.2.15 is also fra-2’s; 192.168.56.11 on eth1 is its alone',
+      text: '10.0.2.15 is also used by fra-2; 192.168.56.11 on eth1 is unique',
     })
     expect(of([behindNat('m1', null), behindNat('m2', null)], 'm1', 'address')?.severity).toBe('blocking')
   })
 
   const at = (address: string): MachineCheck =>
     check('m1', {}, { addresses: [{ address, interface: 'eth0', mtu: 1500, defaultRoute: true }] })
-  it('are warned where Swarm would take their own network for its overlays', () => {
+  it('warns if the overlay address pool overlaps the server network', () => {
     expect(of([at('10.0.0.5')], 'm1', 'address')).toMatchObject({ severity: 'warning' })
     expect(of([at('10.0.0.5')], 'm1', 'address')?.text).toContain('10.0.0.0/20')
     expect(of([at('10.20.0.5')], 'm1', 'address')?.severity).toBe('fine')
@@ -120,14 +122,14 @@ describe('machines side by side', () => {
     expect(of([at('10.0.0.5')], 'm1', 'address', { joins: 'c1' })?.severity).toBe('fine')
   })
 
-  it('are blocked at an IPv6 address where the engine is older than overlays over it', () => {
+  it('blocks an IPv6 address if Docker is too old for overlay networks over IPv6', () => {
     const six = { address: 'fd00:7::1', interface: 'eth0', mtu: 1500, defaultRoute: true }
     const found = (version: string, scene?: AcrossScene) =>
       of([check('m1', { version }, { addresses: [six] }), check('m2')], 'm1', 'address', scene)
     expect(found('24.0.9')).toMatchObject({
       severity: 'blocking',
-      text: 'The others would reach it at fd00:7::1, and Docker 24.0.9 has no overlay networks over IPv6',
-      remedies: [{ label: 'Install a newer Docker', runnable: false }],
+      text: 'The server would advertise fd00:7::1, but Docker 24.0.9 does not support overlay networks over IPv6',
+      remedies: [{ label: 'Upgrade Docker', runnable: false }],
     })
     expect(found('25.0.0')?.severity).toBe('fine')
     expect(found('20.10.24', { joins: null, addresses: new Map([['m1', '10.20.0.1']]) })?.severity).toBe(
@@ -135,16 +137,16 @@ describe('machines side by side', () => {
     )
   })
 
-  it('are told of the smallest MTU among them', () => {
+  it('reports the smallest MTU among the servers', () => {
     const small = { address: '192.168.7.2', interface: 'wg0', mtu: 1420, defaultRoute: true }
     const checks = [check('m1'), check('m2', {}, { addresses: [small] })]
     expect(of(checks, 'm1', 'mtu')?.text).toBe(
-      'MTU 1500, though the smallest here is 1420: overlay networks have 1370 of it',
+      'MTU 1500, but another server has 1420, which leaves 1370 for overlay networks',
     )
-    expect(of(checks, 'm2', 'mtu')?.text).toBe('MTU 1420: overlay networks have 1370 of it')
+    expect(of(checks, 'm2', 'mtu')?.text).toBe('MTU 1420, which leaves 1370 for overlay networks')
   })
 
-  it('are judged by the MTU of the interface that they advertise, and by that of the nodes they join', () => {
+  it('uses the MTU of the advertised interface and of the existing nodes', () => {
     const two = (id: string): MachineCheck => {
       const number = id.slice(1)
       const eth0 = { address: `203.0.113.${number}`, interface: 'eth0', mtu: 1500, defaultRoute: true }
@@ -156,18 +158,21 @@ describe('machines side by side', () => {
       ['m2', '10.8.0.2'],
     ])
     const found = of([two('m1'), two('m2')], 'm1', 'mtu', { joins: null, addresses })
-    expect(found).toMatchObject({ severity: 'warning', text: 'MTU 1420: overlay networks have 1370 of it' })
+    expect(found).toMatchObject({
+      severity: 'warning',
+      text: 'MTU 1420, which leaves 1370 for overlay networks',
+    })
     expect(of([check('m1')], 'm1', 'mtu', { joins: 'c1', memberMtus: [1450] })?.text).toBe(
-      'MTU 1500, though the smallest here is 1450: overlay networks have 1400 of it',
+      'MTU 1500, but another server has 1450, which leaves 1400 for overlay networks',
     )
   })
 
-  it('of several architectures are warned, and of old engines told', () => {
+  it('warns about mixed architectures and mentions old Docker versions', () => {
     const checks = [check('m1', { version: '20.10.24' }), check('m2', {}, { architecture: 'aarch64' })]
     expect(of(checks, 'm1', 'system')).toMatchObject({ severity: 'warning' })
     expect(of(checks, 'm1', 'dockerVersion')).toMatchObject({
       severity: 'fine',
-      text: 'Docker 20.10.24, API 1.52; the newest here is 29.1.3',
+      text: 'Docker 20.10.24, API 1.52; another server runs 29.1.3',
     })
   })
 
@@ -179,7 +184,7 @@ describe('machines side by side', () => {
       Cluster: cluster === null ? null : { ID: cluster },
     },
   })
-  it('are well in the swarm that is joined, and blocked in any other', () => {
+  it('accepts members of the target swarm and blocks members of any other', () => {
     const scene = { joins: 'ours', members: new Set(['n7']) }
     expect(of([check('m1', member('active', 'ours'))], 'm1', 'swarm', { joins: 'ours' })?.severity).toBe(
       'fine',
@@ -195,7 +200,7 @@ describe('machines side by side', () => {
     expect(of([check('m1', member('locked', 'ours'))], 'm1', 'swarm', scene)?.severity).toBe('blocking')
   })
 
-  it('give the same findings again once those are merged', () => {
+  it('returns the same findings after they are merged into the checks', () => {
     const checks = [check('m1', { id: 'same' }), check('m2', { id: 'same' }, { clockOffsetMs: 5000 })]
     const first = acrossMachines(checks, { joins: null })
     const merged = checks.map((each) => {
@@ -206,7 +211,7 @@ describe('machines side by side', () => {
     expect(acrossMachines(merged, { joins: null })).toEqual(first)
   })
 
-  it('leave out those that were not read', () => {
+  it('skips servers that could not be inspected', () => {
     const blind = { ...check('m2'), facts: null, findings: [] }
     expect([...acrossMachines([check('m1'), blind], { joins: null }).keys()]).toEqual(['m1'])
   })

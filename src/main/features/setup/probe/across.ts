@@ -1,5 +1,5 @@
-// What shows only when machines are looked at side by side. Pure: the same checks give the same findings, whatever was
-// merged into them before.
+// Findings that come from comparing servers. Merging the result into the checks and running this again gives
+// the same findings.
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import { clockFinding, clockWarningMs, type Reference } from './findings/clock.ts'
 import { systemText } from './findings/login.ts'
@@ -12,15 +12,14 @@ import { swarmFinding, troubleIn } from './findings/swarm.ts'
 import { compareVersions, majorOf } from './findings/version.ts'
 import type { AcrossScene } from './probes.ts'
 
-/** A machine that was read. */
+/** A server that was inspected successfully. */
 export interface Peer extends Patient {
   readonly name: string
   readonly facts: MachineFacts
-  /** The finding of a topic that it has so far. */
   found(about: About): Finding | undefined
 }
 
-/** The findings that depend on the other machines, for each that was read. Each stands in place of its own of that topic. */
+/** Returns findings by server ID. Each replaces the server's own finding on the same topic. */
 export function acrossMachines(
   checks: readonly MachineCheck[],
   scene: AcrossScene,
@@ -69,8 +68,8 @@ function peerOf(check: MachineCheck): Peer[] {
 }
 
 /**
- * The time that most clocks agree on, this machine's among them: where more of theirs agree with each other than with
- * ours, it is ours that is wrong. Where none agree, ours decides.
+ * Picks the time that most clocks agree on, including this computer's. If the servers outvote this computer,
+ * its clock is considered wrong. In a tie, this computer's clock wins.
  */
 function referenceOf(peers: readonly Peer[]): Reference {
   const clocks = [0, ...peers.flatMap(({ facts }) => facts.clockOffsetMs ?? [])]
@@ -80,7 +79,7 @@ function referenceOf(peers: readonly Peer[]): Reference {
   return best === 0 ? { offsetMs: 0, of: 'here' } : { offsetMs: best, of: 'others' }
 }
 
-/** What blocks a machine for a reason of its own is not softened by the others. */
+/** A comparison must never replace a blocking finding. */
 const unlessBlocked = (peer: Peer, finding: Finding | null): Finding[] =>
   finding === null || peer.found(finding.about)?.severity === 'blocking' ? [] : [finding]
 
@@ -90,12 +89,12 @@ function systemAcross(peer: Peer, others: readonly Peer[]): Finding {
   if (different.length === 0) return fine('system', systemText(peer.facts))
   return warning(
     'system',
-    `${systemText(peer.facts)}; others are ${different.join(', ')}`,
-    'An image runs only on the architectures it was built for: use images for all of them, or placement constraints on node.platform.arch.',
+    `${systemText(peer.facts)}; other servers use ${different.join(', ')}`,
+    'An image runs only on the architectures it was built for. Use multi-platform images or placement constraints on node.platform.arch.',
   )
 }
 
-/** Two majors and more apart is worth knowing, though swarm works with it. */
+/** Swarm tolerates a gap of two or more major versions, but it is worth mentioning. */
 function versionAcross(peer: Peer, others: readonly Peer[]): Finding | null {
   const { version } = peer.facts.docker
   if (version === null) return null
@@ -104,7 +103,7 @@ function versionAcross(peer: Peer, others: readonly Peer[]): Finding | null {
     .toSorted(compareVersions)
     .at(-1)
   const older = newest !== undefined && majorOf(newest) - majorOf(version) >= 2
-  return fine('dockerVersion', `${versionText(peer.facts)}${older ? `; the newest here is ${newest}` : ''}`)
+  return fine('dockerVersion', `${versionText(peer.facts)}${older ? `; another server runs ${newest}` : ''}`)
 }
 
 function hostnameAcross(peer: Peer, others: readonly Peer[]): Finding {
@@ -113,8 +112,8 @@ function hostnameAcross(peer: Peer, others: readonly Peer[]): Finding {
   if (own.severity !== 'fine' || twins.length === 0) return own
   return warning(
     'hostname',
-    `Its host name ${peer.facts.hostname} is ${twins.length === 1 ? 'another machine’s' : `that of ${twins.length} other machines`} too`,
-    'In lists, logs and constraints on node.hostname they could not be told apart.',
+    `The hostname ${peer.facts.hostname} is also used by ${twins.length === 1 ? 'another server' : `${twins.length} other servers`}`,
+    'These servers would be indistinguishable in lists, logs and node.hostname constraints.',
     [renameRemedy(peer, peer.facts, peer.facts.hostname)],
   )
 }

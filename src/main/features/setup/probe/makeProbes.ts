@@ -1,11 +1,10 @@
-// The set-up's probes, over real machines.
 import { reachAll } from '../../nodes/index.ts'
 import { acrossMachines } from './across.ts'
 import { lookAtMachine } from './machine/lookAtMachine.ts'
 import type { Probes } from './probes.ts'
 
 export interface ProbeDeps {
-  /** This machine's clock, milliseconds since 1970, against which the others' are measured. */
+  /** This computer's time in milliseconds since the epoch. Server clocks are compared with it. */
   readonly now: () => number
 }
 

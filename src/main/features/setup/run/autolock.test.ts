@@ -1,5 +1,5 @@
-// Autolock comes last, and until its user was shown the key no engine that starts again may be lost for it. What is locked and not
-// proven to be of this run is somebody else's.
+// A restart must not lock a manager out before the user has seen the key. A locked server is treated as part of
+// another swarm unless it provably belongs to this one.
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -45,8 +45,8 @@ const refuse = (name: string, path: RegExp): void => {
 const leaves = (): readonly string[] => ground.machines.changes.filter((each) => each.endsWith('/leave'))
 const locking = (): Promise<string> => checkedDraft(program, names, 3, { options })
 
-describe('a swarm that shall lock itself', () => {
-  it('does so once every manager is in, and its key is held for the user, sealed', async () => {
+describe('a new swarm with autolock', () => {
+  it('turns autolock on after all managers join, and stores the key encrypted', async () => {
     const id = await locking()
     const keys: unknown[] = []
     ground.machines.onRequest = (request) => {
@@ -65,7 +65,7 @@ describe('a swarm that shall lock itself', () => {
     expect(() => program.setups.unlockKey(id)).toThrow(/is read-only/)
   })
 
-  it('is unlocked when the run goes on, with the key that another manager tells', async () => {
+  it('unlocks a restarted manager on resume, with the key from another manager', async () => {
     const id = await locking()
     refuse('m1', /^GET \/swarm\/unlockkey/)
     expect(stepOf(await ran(program, id), 'Turn autolock on').state).toBe('failed')
@@ -74,7 +74,7 @@ describe('a swarm that shall lock itself', () => {
     expect([machine('m1').state, heldKey(id)]).toEqual(['active', machine('m1').swarm?.unlockKey])
   })
 
-  it('can be undone where nobody knows the key any more', async () => {
+  it('can be undone if the key is lost', async () => {
     const id = await locking()
     refuse('m1', /^GET \/swarm\/unlockkey/)
     await ran(program, id)
@@ -87,7 +87,7 @@ describe('a swarm that shall lock itself', () => {
     expect(names.map((name) => machine(name).state)).toEqual(names.map(() => 'inactive'))
   })
 
-  it('that could not be undone whole leaves no key to the one that is made after it', async () => {
+  it('discards the old key when a new swarm is created after a partial undo', async () => {
     const id = await locking()
     await ran(program, id)
     machine('m4').dead = true
@@ -97,13 +97,13 @@ describe('a swarm that shall lock itself', () => {
     refuse('m2', /^POST \/swarm\/join/)
     await ran(program, id)
     expect(heldKey(id)).toBeNull()
-    // It was dead, and held itself for a node of the first one.
+    // m4 was down during the undo, so it still considered itself a node of the first swarm.
     expect(ground.machines.picture('m1').nodes).toEqual(['m1 manager', 'm4 worker'])
   })
 })
 
-describe('a machine that is locked in a swarm of somebody else by now', () => {
-  /** A step fails; then its user takes the machine for another swarm, which locks itself. */
+describe('a server that has moved to another, locked swarm', () => {
+  /** Fails a step, then moves the server to another swarm that uses autolock. */
   async function taken(name: string, path: RegExp): Promise<string> {
     const id = await locking()
     refuse(name, path)
@@ -113,18 +113,18 @@ describe('a machine that is locked in a swarm of somebody else by now', () => {
     return id
   }
 
-  it('is not made to leave for the first manager of this one, nor by undo', async () => {
+  it('is not forced to leave by a resumed run or by undo', async () => {
     const id = await taken('m1', /^POST \/swarm\/init/)
     expect((await ran(program, id)).operation.error).toMatchObject({
       code: 'swarm.locked',
       hint: expect.stringContaining('docker swarm unlock'),
     })
     const after = await undone(program, id)
-    expect(stepOf(after, 'm1').detail).toBe('m1 is in another swarm by now and was left alone')
+    expect(stepOf(after, 'm1').detail).toBe('m1 is now in another swarm and was not changed')
     expect([after.setup.state, leaves()]).toEqual(['undone', []])
   })
 
-  it('can be given up, and stays as it is', async () => {
+  it('can be skipped without being changed', async () => {
     const id = await taken('m2', /^POST \/swarm\/join/)
     expect((await ran(program, id)).operation.error?.code).toBe('swarm.locked')
     expect((await ran(program, id, ['m2'])).setup.state).toBe('done')
@@ -132,7 +132,7 @@ describe('a machine that is locked in a swarm of somebody else by now', () => {
     expect(leaves()).toEqual([])
   })
 
-  it('is left to its user where nobody may read there which swarm that is', async () => {
+  it('needs manual action if its swarm ID cannot be read', async () => {
     const id = await taken('m2', /^POST \/swarm\/join/)
     Object.assign(machine('m2'), { shell: async () => '' })
     const half = await undone(program, id)
@@ -145,13 +145,13 @@ describe('a machine that is locked in a swarm of somebody else by now', () => {
   })
 })
 
-it('unlocks a manager of the swarm that is joined whose engine it started again itself', async () => {
+it('unlocks a joining manager after restarting Docker on it', async () => {
   const beside = await besideSwarm(ground, [], { autolock: true })
   const lonely = machine('m3')
   const shell = restartingShell(() => void Object.assign(lonely, { lonely: false, state: 'locked' }))
   Object.assign(lonely, { lonely: true, shell })
   const id = await checkedDraft(beside.program, ['m2', 'm3'], 2, {}, beside.connectionId)
   const done = await ran(beside.program, id)
-  expect(stepOf(done, 'Test the network').detail).toMatch(/engine of m3 was started again/)
+  expect(stepOf(done, 'Test the network').detail).toMatch(/restarted Docker on m3/)
   expect([done.setup.state, lonely.state]).toEqual(['done', 'active'])
 })

@@ -1,6 +1,7 @@
-// Autolock comes last of all, once every manager is in. Until then an engine that starts again finds back by itself, and a first
-// manager whose majority went with a half-joined second one can begin its cluster anew: a locked one cannot (moby/moby#36852).
-// Nobody was shown the key yet, so the set-up holds it, sealed, until it is removed or undone.
+// Autolock is turned on last, after all managers have joined. Until then, a restarted manager rejoins
+// automatically, and a first manager that lost quorum to a partial join can force a new cluster. A locked one
+// cannot (moby/moby#36852). The user has not seen the key yet, so the setup stores it encrypted until the
+// setup is deleted or undone.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {
@@ -19,12 +20,11 @@ import { managerEngine, managerEngines, within } from './managerEngine.ts'
 import { refuseLocked } from './sameSwarm.ts'
 import type { RunContext, Work } from './work.ts'
 
-/** Another manager that says nothing for so long does not tell the key; milliseconds. */
 const askMs = 30_000
-/** A manager that was unlocked finds its leader within; milliseconds. */
+/** How long an unlocked manager has to find the leader. */
 const backMs = 25_000
 
-/** POST /swarm/update where the new swarm shall lock itself, then GET /swarm/unlockkey. */
+/** Turns autolock on (POST /swarm/update) and stores the key (GET /swarm/unlockkey). */
 export const lock: Work = {
   limitMs: 200_000,
   breakable: false,
@@ -34,8 +34,8 @@ export const lock: Work = {
     if (!isAutolocked(await readSwarm(engine, signal))) await setAutolock(engine, true, signal)
     const key = await readUnlockKey(engine, signal)
     if (key === '') {
-      throw new AppError('engine.failed', 'Autolock is on, but the engine does not tell the unlock key.', {
-        hint: 'Start no manager again before you have the key. Try again, or run docker swarm unlock-key on a manager.',
+      throw new AppError('engine.failed', 'Autolock is on, but Docker did not return the unlock key.', {
+        hint: 'Do not restart any manager until you have the key. Try again, or run docker swarm unlock-key on a manager.',
       })
     }
     await tools.unlockKeys.hold(key)
@@ -52,15 +52,15 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
   )
 
 /**
- * With autolock off meanwhile: a manager that comes back locked may lose its part in overlay networks again as it is unlocked.
- * Only in a new swarm that nobody uses yet, since turning it on again makes another unlock key.
+ * Turns autolock off during `work`, because unlocking a restarted manager can break its overlay networking
+ * again. This applies only to a new, unused swarm, since turning autolock back on generates a new key.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
   const { signal, scene, mayStopTasks } = context
   if (scene.kind !== 'new' || !mayStopTasks) return work()
   const engine = await managerEngine(context)
   if ((await readUnlockKey(engine, signal)) === '') return work()
-  context.say('Turning autolock off for the moment')
+  context.say('Temporarily turning autolock off')
   await setAutolock(engine, false, signal)
   try {
     return await work()
@@ -69,15 +69,15 @@ export async function withoutAutolock<T>(context: RunContext, work: () => Promis
     try {
       await setAutolock(await managerEngine({ ...context, signal: limit }), true, limit)
     } catch {
-      // Why `work` failed, if it did, matters more.
-      context.say('Autolock is off now: turn it on again with docker swarm update --autolock=true')
+      // Do not hide an error thrown by `work`.
+      context.say('Autolock is still off. Turn it on with docker swarm update --autolock=true')
     }
   }
 }
 
 /**
- * As a manager tells it that is open; empty where autolock is off or nobody knows it. Errors: `swarm.noQuorum` and the like where
- * the managers look for a leader.
+ * Reads the key from any unlocked manager. Returns an empty string if autolock is off or no manager provides
+ * the key. Throws `swarm.noQuorum` or a similar error during a leader election.
  */
 async function keyOf({ tools, scene, signal }: RunContext): Promise<string> {
   try {
@@ -97,8 +97,8 @@ async function keyOf({ tools, scene, signal }: RunContext): Promise<string> {
 }
 
 /**
- * Until a machine of this run takes part again; one that came back locked is unlocked. POST /swarm/unlock, GET /info.
- * Errors: `swarm.locked` where nobody knows the key, `swarm.unlockKeyWrong`, `timeout`.
+ * Waits until a server is active in the swarm again, and unlocks it if needed.
+ * Throws `swarm.locked` if the key is unknown, `swarm.unlockKeyWrong` or `timeout`.
  */
 export async function backInSwarm(
   context: RunContext,
@@ -117,8 +117,8 @@ export async function backInSwarm(
 }
 
 /**
- * Before a run goes on: a machine that it had begun on, and that is locked since, is unlocked.
- * Errors: `swarm.locked` where it is in another swarm, or nobody tells the key; `swarm.unlockKeyWrong`.
+ * Unlocks a server that has become locked since an earlier run added it.
+ * Throws `swarm.locked` if it is in another swarm or the key is unavailable, or `swarm.unlockKeyWrong`.
  */
 export async function unlocked(
   context: RunContext,
@@ -132,9 +132,9 @@ export async function unlocked(
   if (key === '') {
     throw new AppError(
       'swarm.locked',
-      `${name} is locked since its engine started, and no other manager tells the key.`,
+      `${name} has been locked since Docker restarted, and no other manager can provide the key.`,
       {
-        hint: 'Bring the other managers back, or unlock it there with docker swarm unlock, then try again. Or undo.',
+        hint: 'Bring the other managers back online or run docker swarm unlock on the server, then try again. Or undo the setup.',
       },
     )
   }
@@ -144,8 +144,8 @@ export async function unlocked(
     if (!(error instanceof AppError) || error.code !== 'swarm.unlockKeyWrong') throw error
     throw new AppError(
       error.code,
-      `${name} is locked, and the key of this set-up's swarm does not open it: the key was changed, or it is another swarm.`,
-      { hint: 'Unlock it there with docker swarm unlock, then try again.', cause: error },
+      `${name} is locked and rejected this swarm's unlock key. Either the key was rotated or the server is in another swarm.`,
+      { hint: 'Run docker swarm unlock on the server, then try again.', cause: error },
     )
   }
 }

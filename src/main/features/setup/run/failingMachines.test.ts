@@ -1,4 +1,4 @@
-// Machines that refuse, die or are taken by somebody else in the middle of a run: how it goes on, with them or without.
+// Servers that fail, go down or join another swarm during a run.
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
@@ -28,12 +28,11 @@ beforeEach(async () => {
   id = await checkedDraft(program, names, 3)
 })
 
-/** Its next join does not succeed. */
 const refuse = (name: string, message = 'disk on fire'): void => {
   machines.machine(name).fault = { path: /^POST \/swarm\/join/, response: errorResponse(500, message) }
 }
 const run = (gone?: readonly string[]): Promise<Ended> => ran(program, id, gone)
-/** A run in which a machine dies at the first request for which this holds. */
+/** Runs the setup and takes the server down at the first request that matches `when`. */
 async function runLosing(name: string, when: (request: string) => boolean): Promise<Ended> {
   machines.onRequest = (request) => {
     if (when(request)) machines.machine(name).dead = true
@@ -46,8 +45,8 @@ async function runLosing(name: string, when: (request: string) => boolean): Prom
 const isAsked = (name: string) => (request: string) => request === `${name} POST /swarm/join`
 const isNode = (name: string) => () => machines.machine(name).nodeId !== null
 
-describe('a machine that refuses', () => {
-  it('is named; those that do not need it go on, and once it is right the run does', async () => {
+describe('a server that fails to join', () => {
+  it('does not block independent steps, and joins on the next run', async () => {
     const said =
       'rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster'
     refuse('m3', said)
@@ -59,7 +58,7 @@ describe('a machine that refuses', () => {
     expect(machines.picture('m1').nodes).toEqual(whole)
   })
 
-  it('can be given up: it is forgotten, and the swarm does without', async () => {
+  it('can be skipped, which removes it from the setup', async () => {
     refuse('m4')
     await run()
     const { setup } = await run(['m4'])
@@ -73,7 +72,7 @@ describe('a machine that refuses', () => {
     ])
   })
 
-  it('has joined once where only its answer was lost', async () => {
+  it('joins only once if just the response was lost', async () => {
     machines.machine('m4').fault = {
       path: /^POST \/swarm\/join/,
       response: { disconnect: true },
@@ -83,34 +82,34 @@ describe('a machine that refuses', () => {
     expect(machines.changes.filter((change) => change === 'm4 POST /swarm/join')).toHaveLength(1)
   })
 
-  it('and is left half joined leaves before it joins anew; the swarm forgets what it had been', async () => {
+  it('leaves before rejoining after a partial join, and its stale node is removed', async () => {
     refuse('m4')
     await run()
     const { swarm } = machines.machine('m1')
     const node = { role: 'worker', availability: 'active', labels: {}, version: 1 } as const
-    // As where its certificate came, and nothing after it; and where not even that came.
+    // One join was interrupted after the certificate was issued, the other before.
     swarm?.nodes.set('half', { id: 'half', machine: 'm4', ...node })
     swarm?.nodes.set('lost', { id: 'lost', machine: '', ...node })
     Object.assign(machines.machine('m4'), { state: 'error', nodeId: 'half', swarm })
     const done = await run()
-    expect(stepOf(done, 'Test the network').detail).toContain('Removed one node without a name')
+    expect(stepOf(done, 'Test the network').detail).toContain('Removed 1 unnamed node')
     expect(machines.changes).toContain('m4 POST /swarm/leave')
     expect(machines.picture('m1').nodes).toEqual(whole)
   })
 })
 
-describe('a machine that is in another swarm', () => {
-  it('is refused before anything is changed anywhere', async () => {
+describe('a server in another swarm', () => {
+  it('is rejected before anything is changed', async () => {
     machines.makeForeign('m3')
-    expect((await run()).operation.error?.message).toContain('m3 is in another swarm already')
+    expect((await run()).operation.error?.message).toContain('m3 is already in another swarm')
     expect(machines.changes).toEqual([])
   })
 
-  it('since its join keeps the others from joining until it is given up, and is never forced out', async () => {
+  it('blocks a resumed run until it is skipped, and is never forced to leave', async () => {
     for (const name of ['m2', 'm4']) refuse(name)
     await run()
     machines.makeForeign('m2')
-    // That swarm does not run at the moment.
+    // The other swarm is currently down.
     machines.machine('m2').state = 'error'
     expect((await run()).operation.error?.code).toBe('swarm.already')
     expect(machines.picture('m1').nodes).toEqual(['m1 manager'])
@@ -119,7 +118,7 @@ describe('a machine that is in another swarm', () => {
     expect(machines.changes).not.toContain('m2 POST /swarm/leave')
   })
 
-  it('since the middle of its join is not taken out of that one by undo', async () => {
+  it('stays in that swarm on undo, even if it moved there during its join', async () => {
     machines.onRequest = (request) => {
       if (request === 'm3 POST /swarm/join') machines.makeForeign('m3')
     }
@@ -135,18 +134,18 @@ describe('a machine that is in another swarm', () => {
   })
 })
 
-describe('a machine that dies', () => {
-  it('while it joins holds back nobody when the run goes on, and can be given up then', async () => {
+describe('a server that goes down', () => {
+  it('does not block the others on resume, and can be skipped', async () => {
     expect((await runLosing('m4', isAsked('m4'))).operation.error?.code).toBe('ssh.unreachable')
     const again = await run()
-    expect(stepOf(again, 'Check all').detail).toBe('3 of 4 answer; m4 does not')
+    expect(stepOf(again, 'Check all').detail).toBe('3 of 4 servers responded; m4 is not responding')
     const done = await run(['m4'])
     expect(done.setup.state).toBe('done')
-    expect(stepOf(done, 'Go on without m4').detail).toContain('docker swarm leave --force on m4')
+    expect(stepOf(done, 'Continue without m4').detail).toContain('docker swarm leave --force on m4')
     expect(machines.picture('m1').nodes).toEqual(whole.slice(0, 3))
   })
 
-  it('after it joined fails the test of the network, and is not waited for once it is given up', async () => {
+  it('fails the network test if it had joined, and is ignored once skipped', async () => {
     const lost = await runLosing('m4', (request) => request === 'm1 POST /networks/create')
     expect(stepOf(lost, 'Test the network').state).toBe('failed')
     expect((await run()).operation.error?.message).toContain('m4 does not answer')
@@ -154,7 +153,7 @@ describe('a machine that dies', () => {
     expect(machines.picture('m1').nodes).toEqual(whole.slice(0, 3))
   })
 
-  it('and takes the majority with it stops the run; once it is back that goes on', async () => {
+  it('stops the run until it is back if quorum is lost', async () => {
     const isCounted = (request: string): boolean => isNode('m2')() && request === 'm1 GET /nodes'
     expect((await runLosing('m2', isCounted)).operation.error?.code).toBe('swarm.noQuorum')
     machines.machine('m2').dead = false
@@ -162,7 +161,7 @@ describe('a machine that dies', () => {
     expect(machines.picture('m1').nodes).toEqual(whole)
   })
 
-  it('as a manager is given up once the others have a majority without it', async () => {
+  it('can be skipped as a manager only if the others have quorum', async () => {
     await runLosing('m3', isNode('m3'))
     machines.machine('m2').dead = true
     const stopped = await run(['m3'])
@@ -173,15 +172,15 @@ describe('a machine that dies', () => {
   })
 })
 
-describe('undo, where a machine is dead', () => {
+describe('undo with a server down', () => {
   const without = async (name: string): Promise<void> => {
     const { machines: all } = program.setups.get(id).choices
     await program.setups.change(id, { machines: all.filter((machine) => machine.id !== name) })
-    // Who reaches whom is tried anew.
+    // Wait for connectivity to be retested.
     await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
   }
 
-  it('takes back the rest and says what is left; the next one goes on with it', async () => {
+  it('removes the other servers, reports what remains and finishes on the next undo', async () => {
     await runLosing('m4', isAsked('m4'))
     const half = await undone(program, id)
     expect([half.setup.state, stepOf(half, 'm4').state]).toEqual(['stopped', 'failed'])
@@ -191,7 +190,7 @@ describe('undo, where a machine is dead', () => {
     expect((await undone(program, id)).setup.state).toBe('undone')
   })
 
-  it('lets it be taken out, also where the swarm was made on it: the next manager makes another one', async () => {
+  it('allows removing the first manager, after which the next manager creates a new swarm', async () => {
     await runLosing('m4', isAsked('m4'))
     await expect(without('m2')).rejects.toMatchObject({ code: 'input.invalid', field: 'choices.machines' })
     machines.machine('m4').dead = false

@@ -1,10 +1,10 @@
-// Making the swarm on its first manager.
+// Creates the swarm on its first manager.
 import { initSwarm, leaveSwarm, readStanding } from '../../../core/docker/membership.ts'
 import { poolsOf, setupLabel } from '../plan.ts'
 import { isHalfMade, isOurs, isOursToClear, otherSwarm, refuseLocked } from './sameSwarm.ts'
 import { engineOf, machineOf, type RunContext, type Work } from './work.ts'
 
-/** POST /swarm/init. The swarm carries this set-up's label, so that it is known again where the answer was lost. */
+/** The swarm is labeled with the setup ID, so it can be recognized if the /swarm/init response is lost. */
 export const init: Work = {
   limitMs: 90_000,
   breakable: false,
@@ -14,7 +14,7 @@ export const init: Work = {
     const standing = await readStanding(engine, context.signal)
     if (standing.state !== 'active' || !standing.manager || !isOurs(standing, context.scene)) return null
     await remember(context, standing)
-    return 'The swarm was made already'
+    return 'The swarm already exists'
   },
   take: async (context) => {
     const machine = machineOf(context)
@@ -29,11 +29,11 @@ export const init: Work = {
           ? await isHalfMade(engine, before, context.signal)
           : isOursToClear(before, context.scene))
       if (!ours) throw otherSwarm(machine.name, before)
-      context.say('Clearing what the last attempt left')
+      context.say('Cleaning up after the previous attempt')
       await leaveSwarm(engine, { force: true }, context.signal)
     }
-    context.say('Making the swarm')
-    // Of one that could not be undone whole.
+    context.say('Creating the swarm')
+    // A partial undo may have left the previous swarm's key.
     context.tools.unlockKeys.forget()
     const pools = poolsOf(options)
     await initSwarm(
@@ -43,14 +43,14 @@ export const init: Work = {
         defaultAddrPool: pools,
         subnetSize: pools.length === 0 ? undefined : options.subnetSize,
         dataPathPort: options.dataPathPort,
-        // Once all managers are in; see autolock.ts.
+        // Turned on after all managers have joined. See autolock.ts.
         autolock: false,
         labels: { [setupLabel]: setupId },
       },
       context.signal,
     )
     await remember(context, await readStanding(engine, context.signal))
-    return `Swarm made; ${machine.name} is its first manager`
+    return `Created the swarm with ${machine.name} as its first manager`
   },
 }
 

@@ -1,4 +1,4 @@
-// Joining one machine, as a manager or a worker, and waiting until the swarm counts on it.
+// Joins a server as a manager or worker and waits until it is ready.
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -12,16 +12,16 @@ import { isOurs, isOursToClear, otherSwarm, refuseLocked } from './sameSwarm.ts'
 import { type RunContext, engineOf, machineOf, type Work } from './work.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
-/** The docker command line waits as long; the engine itself answers after 20 s and goes on. */
+/** Matches the Docker CLI. The daemon responds after 20 s and keeps trying in the background. */
 const joinMs = 60_000
 const readyMs = 30_000
-/** An engine that was started again finds back into its swarm by itself, once enough managers answer. */
+/** A restarted daemon rejoins its swarm automatically once enough managers respond. */
 const comeUpMs = 20_000
-/** Managers that were apart for a while may need as long to find each other. */
+/** Managers can take this long to reconnect after a network partition. */
 const leaderlessMs = 150_000
 const lookEveryMs = 300
 
-/** POST /swarm/join with a token read at this moment, then GET /nodes until it is ready and all managers are reachable. */
+/** Joins with a freshly read token, then polls until the node is ready and all managers are reachable. */
 export const join: Work = {
   limitMs: joinMs + readyMs + comeUpMs + leaderlessMs,
   breakable: false,
@@ -37,7 +37,7 @@ export const join: Work = {
     if (node?.role !== machine.role || isEmptied(context, node) || !countsOn(context.scene, nodes, node))
       return null
     await context.tools.remember(machine, node.id)
-    return `${machine.name} was in the swarm already`
+    return `${machine.name} is already in the swarm`
   },
   take: async (context) => {
     const machine = machineOf(context)
@@ -46,13 +46,13 @@ export const join: Work = {
     const before = await comeUp(context, machine, engine)
     const isIn = before.state === 'active' && before.nodeId !== null
     if (isIn && !isOurs(before, context.scene)) throw otherSwarm(machine.name, before)
-    // It may hold itself for a node that the swarm has forgotten, as where it was dead while the others were undone.
+    // The server may have a node ID that the swarm no longer lists, for example if it was down during an undo.
     const listed = isIn ? await nodesPatiently(manager, context.signal) : []
     let nodeId = listed.find(({ id }) => id === before.nodeId)?.id ?? null
     let remark = ''
     if (nodeId === null) {
       refuseLocked(machine.name, before)
-      // Asked before anything is cleared: a manager that counts already must not leave while there is no majority.
+      // Do this before cleaning up, because a manager that is already a Raft member must not leave without quorum.
       const wayIn = await findWayIn(context, machine, manager)
       const stale = await clear(context, machine, engine)
       nodeId = await enter(context, machine, engine, wayIn)
@@ -66,13 +66,13 @@ export const join: Work = {
   },
 }
 
-/** The half of a join that was cut off; answers the node it had become, for the swarm to forget. */
+/** Cleans up an interrupted join. Returns the stale node ID, which the caller removes from the swarm. */
 async function clear(context: RunContext, machine: SceneMachine, engine: Engine): Promise<string | null> {
   const standing = await readStanding(engine, context.signal)
   if (standing.state === 'inactive') return null
   if (!context.begunBefore || !isOursToClear(standing, context.scene))
     throw otherSwarm(machine.name, standing)
-  context.say('Clearing what the last attempt left')
+  context.say('Cleaning up after the previous attempt')
   await leaveSwarm(engine, { force: true }, context.signal)
   return standing.nodeId
 }
@@ -94,7 +94,7 @@ async function enter(
       context.signal,
     )
   } catch (error) {
-    // A program that was killed may have sent the same wish a moment before it ended.
+    // A previous process may have sent the same request just before it was killed.
     const isTwice = context.begunBefore && error instanceof AppError && error.code === 'swarm.already'
     const standing = isTwice ? await comeUp(context, machine, engine) : null
     if (standing?.state !== 'active' || standing.nodeId === null || !isOurs(standing, context.scene))
@@ -103,7 +103,7 @@ async function enter(
   }
 }
 
-/** A manager that was cut off in the middle may count already: it is given the time to come up by itself. */
+/** A manager whose join was interrupted may already be a Raft member, so give it time to recover. */
 async function comeUp(context: RunContext, machine: SceneMachine, engine: Engine): Promise<Standing> {
   return waitUntil({
     read: () => readStanding(engine, context.signal),
@@ -112,7 +112,7 @@ async function comeUp(context: RunContext, machine: SceneMachine, engine: Engine
       const mayCount = context.begunBefore && machine.role === 'manager' && nodeId !== null
       return !stuck || !mayCount
     },
-    onWait: () => context.say('Waiting whether it finds back by itself'),
+    onWait: () => context.say('Waiting for the server to rejoin'),
     intervalMs: lookEveryMs,
     timeoutMs: comeUpMs,
     signal: context.signal,
@@ -127,15 +127,17 @@ async function settle(
 ): Promise<void> {
   const node = (await nodesPatiently(manager, context.signal)).find(({ id }) => id === nodeId)
   if (node !== undefined && node.role !== machine.role) {
-    context.say(`Making it a ${machine.role}`)
+    context.say(`Changing the role to ${machine.role}`)
     await setRole(manager, nodeId, machine.role, context.signal)
   }
   if (node !== undefined && isEmptied(context, node)) {
-    context.say('Letting it take tasks again')
+    context.say('Setting availability to active')
     await changeNode(manager, nodeId, ({ Spec }) => ({ ...Spec, Availability: 'active' }), context.signal)
   }
   context.say(
-    machine.role === 'manager' ? 'Waiting until all managers reach each other' : 'Waiting until it is ready',
+    machine.role === 'manager'
+      ? 'Waiting for all managers to be reachable'
+      : 'Waiting for the node to be ready',
   )
   await untilNodes(
     manager,
@@ -148,22 +150,22 @@ async function settle(
     {
       withinMs: readyMs,
       waiting: (nodes) => missing(machine, nodes, nodeId),
-      hint: `Check that ${machine.name} and the managers reach each other on 2377/tcp and 7946, then try again.`,
+      hint: `Check that ${machine.name} and the managers can reach each other on 2377/tcp and 7946, then try again.`,
     },
     context.signal,
   )
 }
 
-/** By an undo that got no further; see takeOut.ts. */
+/** An interrupted undo can leave the node drained. See removeMachine.ts. */
 const isEmptied = ({ scene, begunBefore }: RunContext, { availability }: SwarmNode): boolean =>
   scene.kind === 'join' && begunBefore && availability === 'drain'
 
-/** A manager of a new swarm counts once every manager is reachable: only then may the next one come. */
+/** In a new swarm, every manager must be reachable before the next one joins. */
 function countsOn({ kind }: RunScene, nodes: readonly SwarmNode[], node: SwarmNode): boolean {
   if (node.state !== 'ready') return false
   if (node.role === 'worker') return true
   const reachable = ({ manager }: SwarmNode): boolean => manager?.reachability === 'reachable'
-  // In one that was there before, another manager may have been away for long.
+  // In an existing swarm, another manager may have been down for a long time.
   return (
     reachable(node) && (kind === 'join' || nodes.every((each) => each.manager === null || reachable(each)))
   )

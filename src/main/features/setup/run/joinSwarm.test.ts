@@ -1,4 +1,3 @@
-// Machines that are added to a swarm that is there, and taken out of it again.
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
@@ -24,8 +23,8 @@ beforeEach(async () => {
   ground = await playground(4)
 })
 
-describe('machines that join a swarm', () => {
-  it('are tried against its nodes, and their links are remembered; undo leaves it as it was', async () => {
+describe('adding servers to an existing swarm', () => {
+  it('tests them against existing nodes, saves their connections and restores the swarm on undo', async () => {
     const { machines } = ground
     const { program, connectionId } = await besideSwarm(ground, ['m2'])
     const id = await checkedDraft(program, ['m3', 'm4'], 1, {}, connectionId)
@@ -36,7 +35,7 @@ describe('machines that join a swarm', () => {
     ])
     const done = await ran(program, id)
     expect([done.setup.state, done.setup.connectionId]).toEqual(['done', connectionId])
-    expect(stepOf(done, 'Test the network').detail).toContain('12 of 12 ways')
+    expect(stepOf(done, 'Test the network').detail).toContain('12 of 12')
     expect(machines.picture('m1').nodes).toEqual([...before, 'm3 manager', 'm4 worker'])
     expect(program.links.remembered.map(([to, { hostname }]) => `${to} ${hostname}`).sort()).toEqual([
       `${connectionId} m3`,
@@ -48,7 +47,7 @@ describe('machines that join a swarm', () => {
     expect(program.clusters.all()).toHaveLength(1)
   })
 
-  it('hand their tasks to other nodes before undo takes them out; cut off there, they take tasks again', async () => {
+  it('drains a node before undo removes it, and reactivates it on a rerun after a failed undo', async () => {
     const { machines } = ground
     const { program, connectionId } = await besideSwarm(ground)
     const id = await checkedDraft(program, ['m3'], 0, {}, connectionId)
@@ -75,7 +74,7 @@ describe('machines that join a swarm', () => {
     ])
   })
 
-  it('and die are taken off its list all the same by undo, which says what is left of them', async () => {
+  it('removes a node that is down on undo and explains the remaining cleanup', async () => {
     const { program, connectionId } = await besideSwarm(ground, ['m2'])
     const id = await checkedDraft(program, ['m3', 'm4'], 0, {}, connectionId)
     await ran(program, id)
@@ -86,16 +85,16 @@ describe('machines that join a swarm', () => {
     expect(ground.machines.picture('m1').nodes).toEqual(before)
   })
 
-  it('do not make it whole while an old node is down', async () => {
+  it('reports an existing node that is down', async () => {
     const { program, connectionId } = await besideSwarm(ground, ['m2'])
     const id = await checkedDraft(program, ['m3', 'm4'], 0, {}, connectionId)
     ground.machines.machine('m2').dead = true
     expect(stepOf(await ran(program, id), 'Test the network').detail).toBe(
-      '3 of 4 nodes are ready, m2 is not; 6 of 6 ways over the overlay work',
+      '3 of 4 nodes are ready (m2 is not); 6 of 6 ways over the overlay work',
     )
   })
 
-  it('are refused where the connection is read-only', async () => {
+  it('is rejected on a read-only connection', async () => {
     const program = await ground.start()
     const endpoint = { kind: 'local', socket: '/nothing' } as const
     const { id } = await program.clusters.add({ name: 'old', readOnly: true, endpoint })
@@ -103,14 +102,14 @@ describe('machines that join a swarm', () => {
   })
 })
 
-// Two managers never come into one swarm at once, also where others than this run let one in.
+// Two managers must never join at the same time, even if one was added outside this run.
 describe('a manager that joins a swarm', () => {
-  const waits = 'Waits until m2 is settled'
+  const waits = 'Waiting until m2 has finished joining'
 
   it.each([
-    ['waits until one that somebody let in a moment ago is settled', ['m3'], 'manager' as const, [waits]],
-    // That one was waited for when it came.
-    ['waits for no worker, and for no manager of its own run', ['m3', 'm4'], 'worker' as const, []],
+    ['waits for a manager that someone else just added', ['m3'], 'manager' as const, [waits]],
+    // The run already waited for its own manager when that one joined.
+    ['does not wait for workers or for managers from the same run', ['m3', 'm4'], 'worker' as const, []],
   ])('%s', async (_, names, role, expected) => {
     const { program, connectionId } = await besideSwarm(ground)
     const came = await joinByHand(ground, 'm2', role)
@@ -121,11 +120,11 @@ describe('a manager that joins a swarm', () => {
     }
     const id = await checkedDraft(program, names, names.length, {}, connectionId)
     const { operation, setup } = await ran(program, id)
-    const said = operation.log.flatMap(({ text }) => (text.startsWith('Waits') ? [text] : []))
+    const said = operation.log.flatMap(({ text }) => (text.startsWith('Waiting until') ? [text] : []))
     expect([setup.state, said]).toEqual(['done', expected])
   })
 
-  it('does not join any more where the user stops the run meanwhile', async () => {
+  it('does not join if the user stops the run while it waits', async () => {
     const { program, connectionId } = await besideSwarm(ground)
     const came = await joinByHand(ground, 'm2', 'manager')
     came.updatedAt = new Date().toISOString()

@@ -1,4 +1,4 @@
-// The laptop's own link is cut in the middle of a run: all machines fall silent at once, and later all answer again.
+// This computer goes offline during a run, so all servers become unreachable at once and later return.
 import { beforeAll, expect, it } from 'vitest'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { checkedDraft, playground, ran } from '../../../../testing/setup/programFixture.ts'
@@ -9,18 +9,18 @@ beforeAll(startFastClock)
 const names = ['m1', 'm2', 'm3']
 
 /**
- * At the n-th request that changes something; between two of them it makes no difference where. `asked`: that request does not
- * arrive any more. `done`: it is done there, and the answer is lost. At 0 nothing arrives at all.
+ * The connection drops at write request number `at`, or from the start if it is 0. With `asked`, the request
+ * never arrives. With `done`, it is applied but the response is lost.
  */
 interface Cut {
   readonly at: number
   readonly when: 'asked' | 'done'
 }
 
-it('stops, and goes on to the same swarm, wherever the link was cut', async () => {
+it('stops and resumes to the same result, regardless of when the connection drops', async () => {
   expect(await runCutOff({ at: 0, when: 'asked' })).toBe(true)
   for (let at = 1, cut = true; cut; at += 2) {
-    // Side by side, for each of them mostly waits before it tries a link again.
+    // Run in parallel, because each case spends most of its time waiting to reconnect.
     const cuts = [at, at + 1].flatMap((n): Cut[] => [
       { at: n, when: 'asked' },
       { at: n, when: 'done' },
@@ -29,7 +29,7 @@ it('stops, and goes on to the same swarm, wherever the link was cut', async () =
   }
 }, 240_000)
 
-/** @returns whether the run came as far as the cut */
+/** @returns whether the run got far enough to trigger the outage */
 async function runCutOff(cut: Cut): Promise<boolean> {
   const place = `${cut.when} ${cut.at}`
   const { machines, start } = await playground(names.length)
@@ -51,7 +51,7 @@ async function runCutOff(cut: Cut): Promise<boolean> {
   return true
 }
 
-/** @returns whether that moment has come */
+/** @returns a function that reports whether the outage has started */
 function cutLink(machines: FakeMachines, { at, when }: Cut): () => boolean {
   let changes = 0
   const silence = (): void => machines.machines.forEach((machine) => void (machine.dead = true))
@@ -63,7 +63,7 @@ function cutLink(machines: FakeMachines, { at, when }: Cut): () => boolean {
     if (changes !== at) return
     if (when === 'asked') return silence()
     machines.machine(name).fault = { path: /^/, response: { disconnect: true }, after: true }
-    // Once this request is done, and before the next one comes.
+    // Disconnect after this request and before the next one.
     queueMicrotask(silence)
   }
   return () => changes >= at

@@ -1,4 +1,3 @@
-// Taking a machine out of the swarm of this run, and only out of that one.
 import { AppError } from '../../../../shared/errors.ts'
 import { leaveSwarm, readStanding, type Standing } from '../../../core/docker/membership.ts'
 import type { SceneMachine } from '../setupDocument.ts'
@@ -7,21 +6,21 @@ import { isOursToClear, refuseLocked } from './sameSwarm.ts'
 import { engineOf, type RunContext } from './work.ts'
 
 /**
- * POST /swarm/leave, forced: what is taken back is taken back. A machine that is in another swarm by now is left alone.
- * Errors: those of the link, `swarm.locked`; then the machine still holds itself for a node.
+ * Forces a server to leave this run's swarm. A server that has moved to another swarm is not changed.
+ * Throws connection errors or `swarm.locked`, in which case the server still considers itself a node.
  */
 export async function leave(context: RunContext, machine: SceneMachine): Promise<string> {
   let said: string
   try {
     const engine = await engineOf(context, machine)
     const standing = await readStanding(engine, context.signal)
-    if (standing.state === 'inactive') said = `${machine.name} is in no swarm`
+    if (standing.state === 'inactive') said = `${machine.name} is not in a swarm`
     else if (!(await mayLeave(context, machine, standing))) {
-      return `${machine.name} is in another swarm by now and was left alone`
+      return `${machine.name} is now in another swarm and was not changed`
     } else {
-      context.say(`${machine.name} leaves`)
+      context.say(`${machine.name} is leaving the swarm`)
       await leaveSwarm(engine, { force: true }, context.signal)
-      said = `${machine.name} left`
+      said = `${machine.name} left the swarm`
     }
   } catch (error) {
     throw stillInside(machine, error)
@@ -31,7 +30,7 @@ export async function leave(context: RunContext, machine: SceneMachine): Promise
   return said
 }
 
-/** Errors: `swarm.locked` where the engine is locked and its disk does not tell either which swarm it is in. */
+/** Throws `swarm.locked` if Docker is locked and its swarm ID cannot be read from disk. */
 async function mayLeave(context: RunContext, machine: SceneMachine, standing: Standing): Promise<boolean> {
   if (standing.state !== 'locked') return isOursToClear(standing, context.scene)
   const whose = await whoseLock(context, machine)
@@ -41,11 +40,11 @@ async function mayLeave(context: RunContext, machine: SceneMachine, standing: St
 
 function stillInside(machine: SceneMachine, error: unknown): unknown {
   if (!(error instanceof AppError)) return error
-  return new AppError(error.code, `${machine.name} could not be told to leave: ${error.message}`, {
+  return new AppError(error.code, `${machine.name} could not leave the swarm: ${error.message}`, {
     hint:
       error.code === 'swarm.locked'
         ? error.hint
-        : `Once it answers, undo again, or run docker swarm leave --force on ${machine.name}.`,
+        : `When the server is reachable, undo again or run docker swarm leave --force on ${machine.name}.`,
     cause: error,
   })
 }

@@ -1,4 +1,4 @@
-// A machine that is given up, as one that died: it goes off the swarm's list of nodes, dead or alive.
+// Continues a setup without one of its servers, whether or not that server is reachable.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { isLeaderless } from '../../../core/state/leaderless.ts'
@@ -11,14 +11,14 @@ import { removeNode } from './nodeObject.ts'
 import { isOurs } from './sameSwarm.ts'
 import { engineOf, machineOf, type RunContext, type Work } from './work.ts'
 
-/** It shall not go on trying to join, and the swarm shall not wait for it. */
+/** Stops the server from trying to join, and the swarm from waiting for it. */
 export const leaveOut: Work = {
   limitMs: 200_000,
   breakable: false,
   take: async (context) => {
     const machine = machineOf(context)
     const nodeId = context.scene.nodeIds[machine.id] ?? (await nodeIdThere(context, machine))
-    // Before it leaves: a manager that goes while it still counts may take the majority with it.
+    // Remove a manager first. If it leaves while still a Raft member, the swarm can lose quorum.
     if (machine.role === 'manager') await strikeOff(context, machine, nodeId)
     const rest = await leave(context, machine).then(
       () => '',
@@ -31,11 +31,11 @@ export const leaveOut: Work = {
     context.learn({ nodeIds, managers: context.scene.managers.filter((id) => id !== nodeId) })
     await strikeOff(context, machine, nodeId)
     context.drop(machine.id)
-    return `The swarm goes on without ${machine.name}${rest}`
+    return `Continuing without ${machine.name}${rest}`
   },
 }
 
-/** Where it became a node and the answer was lost; null where it cannot be asked either. */
+/** Recovers the node ID if the join response was lost. Returns null if the server is unreachable. */
 export async function nodeIdThere(context: RunContext, machine: SceneMachine): Promise<string | null> {
   try {
     const standing = await readStanding(await engineOf(context, machine), context.signal)
@@ -47,9 +47,9 @@ export async function nodeIdThere(context: RunContext, machine: SceneMachine): P
 }
 
 /**
- * Takes off the list what the machine had become. Where it is the second manager and took the majority with it, the first one
- * goes on alone. Errors: `swarm.quorumAtRisk` for a manager that the others cannot take off their list.
- * @param nodeId null where it was never told
+ * Removes the server's node entries. If it was the second manager and quorum is lost, the first manager forces
+ * a new cluster. Throws `swarm.quorumAtRisk` if a manager cannot be removed.
+ * @param nodeId null if unknown
  */
 async function strikeOff(context: RunContext, machine: SceneMachine, nodeId: string | null): Promise<void> {
   try {
@@ -65,9 +65,9 @@ async function strikeOff(context: RunContext, machine: SceneMachine, nodeId: str
     if (machine.role === 'worker' || context.signal.aborted || !(error instanceof AppError)) throw error
     throw new AppError(
       'swarm.quorumAtRisk',
-      `${machine.name} may count among the managers, and the others could not take it off their list: ${error.message}`,
+      `${machine.name} may still count as a manager, and the other managers could not remove it: ${error.message}`,
       {
-        hint: 'Bring back a manager that does not answer, then leave this one out again. Or undo.',
+        hint: 'Bring an unreachable manager back online, then skip this server again. Or undo the setup.',
         cause: error,
       },
     )
@@ -80,7 +80,7 @@ async function removeAll(
   nodeId: string | null,
   manager: Engine,
 ): Promise<void> {
-  // In a swarm that was there before, another node may have had that address.
+  // In an existing swarm, another node may have used the same address.
   const listed = context.scene.kind === 'new' ? await entriesOf(context, machine, manager) : []
   const ids = new Set([...(nodeId === null ? [] : [nodeId]), ...listed.map(({ id }) => id)])
   for (const id of ids) await removeNode(manager, id, context.signal)

@@ -1,5 +1,5 @@
-// A locked engine tells nothing of its swarm, but the certificate on its disk names it: nobody is forced out of a swarm that is
-// not proven to be the one of this run.
+// A locked daemon does not report its swarm ID, so it is read from the node certificate. A server is never
+// forced to leave a swarm unless that swarm provably belongs to this run.
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { dockerRootDir } from '../../cluster/index.ts'
@@ -8,8 +8,8 @@ import type { SceneMachine } from '../setupDocument.ts'
 import type { RunContext } from './work.ts'
 
 /**
- * Whose swarm a locked machine is in; `untold` where nobody can read that there. A run locks its swarm as the last of all, when
- * its id has long been written down: whatever is locked before that is somebody else's.
+ * Returns `untold` if the certificate cannot be read. A run saves the swarm ID long before it turns autolock
+ * on, so a swarm that is locked before then belongs to someone else.
  */
 export async function whoseLock(
   context: RunContext,
@@ -20,18 +20,18 @@ export async function whoseLock(
   return swarmId === context.scene.swarmId ? 'ours' : 'foreign'
 }
 
-/** Null without a shell, root, or a certificate there. */
+/** Returns null if there is no shell, root access or certificate. */
 async function swarmOnDisk({ tools, signal }: RunContext, { id }: SceneMachine): Promise<string | null> {
   const host = tools.host(id)
   try {
     const rootDir = await dockerRootDir(await host.engine(signal), signal)
     const file = shellQuote(`${rootDir}/swarm/certificates/swarm-node.crt`)
     const shell = await host.shell(signal)
-    // As the script of the check prints it, for the same reader.
+    // Match the format of the inspection script, so that its parser can be reused.
     const said = await shell.must(`sed 's/^/certificate /' ${file}`, { signal, asRoot: true })
     return parseMachine(said).facts.swarm.clusterId
   } catch (error) {
-    // A link that broke is opened once more by the run.
+    // Rethrow a lost connection, so that the run reconnects and retries.
     if (signal.aborted || !(error instanceof AppError) || error.code === 'link.lost') throw error
     return null
   }

@@ -1,4 +1,4 @@
-// Which engines the set-up's last test may start again.
+// The network test restarts Docker only on isolated servers.
 import { expect, it } from 'vitest'
 import type { SceneMachine } from '../setupDocument.ts'
 import { lonelyOf } from './verify.ts'
@@ -17,11 +17,11 @@ const lonely = (reaches: (from: string, to: string) => boolean): string[] =>
     ({ id }) => id,
   )
 
-it('is the one that reaches nobody and that nobody reaches', () => {
+it('finds a server that has no connectivity in either direction', () => {
   expect(lonely((from, to) => from !== 'm3' && to !== 'm3')).toEqual(['m3'])
 })
 
-it('is none where one way is closed, or where nothing works at all', () => {
+it('finds no server if only one route fails or if all routes fail', () => {
   expect(lonely((from, to) => from !== 'm3' || to !== 'm2')).toEqual([])
   expect(lonely(() => false)).toEqual([])
 })

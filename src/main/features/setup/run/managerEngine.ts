@@ -1,16 +1,15 @@
-// The engine of a manager to ask about the swarm: the connected one, or the first of this run's that answers.
+// Picks a manager to query: the connected one, or the first manager of this run that responds.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import type { RunScene, SceneMachine } from '../setupDocument.ts'
 import type { RunContext } from './work.ts'
 
-/** A manager that says nothing for so long is passed over for the next one; milliseconds. */
 const patienceMs = 5000
 
 /**
- * The first one that answers GET /_ping. Errors: those of the first one where none answers; `swarm.none` before there is any.
- * @param except a machine that is about to leave
+ * Throws the first manager's error if none responds, or `swarm.none` if the swarm does not exist yet.
+ * @param except the ID of a server that is about to leave
  */
 export async function managerEngine(
   { tools, scene, signal }: Pick<RunContext, 'tools' | 'scene' | 'signal'>,
@@ -18,7 +17,7 @@ export async function managerEngine(
 ): Promise<Engine> {
   if (scene.kind === 'join') return tools.connectedEngine(signal)
   const inOrder = managersInside(scene).filter((machine) => machine.id !== except)
-  let failure: unknown = new AppError('swarm.none', 'The swarm of this set-up is not made yet.')
+  let failure: unknown = new AppError('swarm.none', 'The swarm has not been created yet.')
   let failed = false
   for (const { id, name } of inOrder) {
     const answering = async (limit: AbortSignal): Promise<Engine> => {
@@ -27,7 +26,7 @@ export async function managerEngine(
       return engine
     }
     try {
-      // The last one is given all the time there is.
+      // The last manager has no ping timeout, since there is no other to fall back to.
       return await (id === inOrder.at(-1)?.id ? answering(signal) : within(patienceMs, signal, answering))
     } catch (error) {
       if (signal.aborted) throw error
@@ -38,7 +37,7 @@ export async function managerEngine(
   throw failure
 }
 
-/** Those of all managers of this run at once; at least one, though it may be an error. */
+/** Connects to all managers in parallel. Always returns at least one promise, which may reject. */
 export function managerEngines({
   tools,
   scene,
@@ -50,7 +49,7 @@ export function managerEngines({
     : inside.map(({ id }) => tools.host(id).engine(signal))
 }
 
-/** The managers of this run that are in the swarm, the first one first. */
+/** The manager that created the swarm is listed first. */
 export function managersInside(scene: RunScene): readonly SceneMachine[] {
   const inside = scene.machines.filter(
     ({ id, role }) => role === 'manager' && scene.nodeIds[id] !== undefined,
@@ -59,7 +58,7 @@ export function managersInside(scene: RunScene): readonly SceneMachine[] {
   return [...(first === undefined ? [] : [first]), ...inside.filter((each) => each !== first)]
 }
 
-/** A link whose other end is gone looks sound until it is tried. Errors: those of `work`; `timeout` once the time is over. */
+/** A dead connection looks healthy until it is used, so requests need a time limit. Throws `timeout`. */
 export async function within<T>(
   limitMs: number,
   signal: AbortSignal,
@@ -70,6 +69,6 @@ export async function within<T>(
     return await work(AbortSignal.any([signal, limit]))
   } catch (error) {
     if (!limit.aborted || signal.aborted) throw error
-    throw new AppError('timeout', `It does not answer within ${limitMs / 1000} s.`, { cause: error })
+    throw new AppError('timeout', `No response within ${limitMs / 1000} s.`, { cause: error })
   }
 }

@@ -1,5 +1,5 @@
-// The second manager of a new swarm that was cut off half joined: the first one counts it already, but its own engine gives up
-// on the swarm. The two never find a majority again (Engine 20.10), so the first goes on alone, as it was a moment before.
+// If the second manager's join is interrupted, the first manager may count it as a Raft member although it has
+// given up. The two then never regain quorum (seen with Docker 20.10), so the first forces a new cluster.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { beginNewCluster, untilLeading } from '../../cluster/index.ts'
@@ -13,10 +13,9 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 const lookEveryMs = 1000
 
 /**
- * Where a machine that is not in is the second manager of a swarm that this run made, and the first one counts it as one already
- * or finds no leader within the time for an election, the first begins its cluster anew with all that it holds:
- * POST /swarm/init with ForceNewCluster.
- * @returns what is to be said of it; empty in the usual case
+ * Applies only to the second manager of a new swarm. If the first manager still lists it as a manager, or finds
+ * no leader within the election timeout, this calls POST /swarm/init with ForceNewCluster, which keeps all data.
+ * @returns a suffix for the step's result, or an empty string if no recovery was needed
  */
 export async function mendHalfJoined(
   context: RunContext,
@@ -32,7 +31,7 @@ export async function mendHalfJoined(
         throw error
       }),
     isDone: (entries) => entries !== null,
-    onWait: () => context.say(`${first.name} looks for a leader; waiting for it`),
+    onWait: () => context.say(`Waiting for ${first.name} to find a leader`),
     intervalMs: lookEveryMs,
     timeoutMs: context.tools.electionMs,
     signal: context.signal,
@@ -41,10 +40,10 @@ export async function mendHalfJoined(
   await goOnAlone(context, first)
   for (const { id } of await entriesOf(context, machine, manager))
     await removeNode(manager, id, context.signal)
-  return `; ${first.name} had lost its majority to the first try and began the cluster anew`
+  return `; ${first.name} lost quorum during the previous attempt and was recovered with --force-new-cluster`
 }
 
-/** The only one that is in the swarm besides a machine whose join as a manager was begun before; null in any other case. */
+/** Returns null unless `machine` is retrying a manager join and the swarm has exactly one other manager. */
 function loneManager({ scene, begunBefore }: RunContext, machine: SceneMachine): SceneMachine | null {
   if (scene.kind !== 'new' || !begunBefore || machine.role !== 'manager') return null
   const [first, ...others] = managersInside(scene).filter(({ id }) => id !== machine.id)
@@ -62,7 +61,7 @@ async function goOnAlone({ tools, say, signal }: RunContext, first: SceneMachine
   for await (const { detail } of untilLeading(cluster, signal)) say(detail)
 }
 
-/** What the managers list of a join that was cut off. */
+/** Finds the node entries that an interrupted join left behind. */
 export async function entriesOf(
   { scene, signal }: RunContext,
   machine: SceneMachine,

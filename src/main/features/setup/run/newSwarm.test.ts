@@ -1,4 +1,3 @@
-// Making a swarm of machines, and taking it back.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { machineEndpoint } from '../../../../shared/model/setup.ts'
@@ -28,11 +27,11 @@ beforeEach(async () => {
 })
 
 describe('a new swarm', () => {
-  it('is made of all machines, saved as a connection with the ways to its nodes, and undone as a whole', async () => {
+  it('includes all servers, is saved with its node connections and can be fully undone', async () => {
     const id = await checkedDraft(program, names, 3)
     const { setup, operation } = await ran(program, id)
     expect(operation.steps.map(({ title, state }) => `${title}: ${state}`)).toEqual([
-      'Check all machines: done',
+      'Check all servers: done',
       'Create the swarm on m1: done',
       'Join m2 as a manager: done',
       'Join m3 as a manager: done',
@@ -45,7 +44,7 @@ describe('a new swarm', () => {
     expect(program.links.remembered.map(([to, { hostname }]) => `${to} ${hostname}`).sort()).toEqual(
       names.map((name) => `${setup.connectionId} ${name}`),
     )
-    // As from the list of operations.
+    // Undo it the way the operations list does.
     const undo = operation.undo ?? expect.fail()
     const back = await program.operations.run(setup.connectionId ?? '', undo, caller)
     const after = await ended(program, back, id)
@@ -57,7 +56,7 @@ describe('a new swarm', () => {
     await expect.poll(() => program.clusters.all()).toEqual([])
   })
 
-  it('gives its name to the connection that led to its first machine before; undo gives that its own again', async () => {
+  it('renames an existing connection to its first server, and restores the name on undo', async () => {
     const id = await checkedDraft(program, names, 1)
     const { shared, machines: chosen } = program.setups.get(id).choices
     const endpoint = machineEndpoint(chosen[0] ?? expect.fail(), shared)
@@ -68,7 +67,7 @@ describe('a new swarm', () => {
     await expect.poll(() => program.clusters.all().map(({ name }) => name)).toEqual(['first'])
   })
 
-  it('is saved again where its connection was removed meanwhile', async () => {
+  it('is saved again if its connection was removed between runs', async () => {
     machines.machine('m2').fault = {
       path: /^POST \/swarm\/join/,
       response: errorResponse(500, 'disk on fire'),
@@ -79,14 +78,14 @@ describe('a new swarm', () => {
     expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
   })
 
-  it('is made anew where its first machine lost its power in the middle, unless somebody put something in it', async () => {
+  it('is recreated after a power loss during init, unless it is in use', async () => {
     machines.machine('m1').fault = {
       path: /^POST \/swarm\/init/,
       response: errorResponse(500, 'the power is gone'),
     }
     const id = await checkedDraft(program, names, 3)
     expect(stepOf(await ran(program, id), 'Create the swarm').state).toBe('failed')
-    // The engine gives a swarm its labels a moment after it has made it.
+    // Docker applies the labels shortly after it creates the swarm.
     machines.makeForeign('m1')
     const { swarm } = machines.machine('m1')
     swarm?.services.set('shop', { id: 'shop', spec: { Name: 'shop', TaskTemplate: {} } })
@@ -96,7 +95,7 @@ describe('a new swarm', () => {
     expect(machines.picture('m1').nodes).toEqual(whole)
   })
 
-  it('keeps the network that it was made with, whatever is chosen before the run goes on', async () => {
+  it('keeps its network settings if they are edited before the run resumes', async () => {
     machines.machine('m2').fault = {
       path: /^POST \/swarm\/join/,
       response: errorResponse(500, 'disk on fire'),
@@ -110,7 +109,7 @@ describe('a new swarm', () => {
     expect(commands[1]).toBe('docker swarm init --advertise-addr 10.0.0.1')
   })
 
-  it('is not undone while it runs services that others made', async () => {
+  it('cannot be undone while it runs services that the setup did not create', async () => {
     const id = await checkedDraft(program, names, 3)
     await ran(program, id)
     const services = machines.machine('m1').swarm?.services

@@ -1,4 +1,4 @@
-// A node as the managers know it: waiting for it, changing its role, removing what is left of it.
+// Helpers that wait for, demote and remove swarm nodes through a manager.
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -11,17 +11,11 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 const lookEveryMs = 200
 const patienceMs = 20_000
 
-/**
- * All nodes; asked again for up to 20 s where the engine gives up on the question because its managers are still finding
- * to each other, as after one of them was started again. GET /nodes.
- */
+/** Docker fails this request while the managers are reconnecting, for example after one restarts. */
 export const nodesPatiently = (engine: Engine, signal: AbortSignal): Promise<SwarmNode[]> =>
   patiently(() => listNodes(engine, signal), signal, patienceMs)
 
-/**
- * Looks at all nodes until `enough` answers something. `waiting` says, for the error, what is still missing.
- * @param withinMs then it is a `timeout`
- */
+/** Polls the nodes until `select` returns a non-null value. Throws `timeout`. */
 export async function untilNodes<T>(
   engine: Engine,
   enough: (nodes: readonly SwarmNode[]) => T | null,
@@ -45,7 +39,7 @@ export async function untilNodes<T>(
   })
 }
 
-/** POST /nodes/{id}/update with another role, and nothing else changed; a demotion waits for managers that have just come. */
+/** A demotion first waits for recently added managers to finish joining. */
 export async function setRole(
   engine: Engine,
   nodeId: string,
@@ -56,13 +50,13 @@ export async function setRole(
   await changeNode(engine, nodeId, ({ Spec }) => ({ ...Spec, Role: role }), signal)
 }
 
-/** Makes a manager a worker, and waits until the others see it so. */
+/** Resolves once the swarm no longer lists the node as a manager. */
 export async function demote(
   engine: Engine,
   { id: nodeId, hostname, manager }: SwarmNode,
   signal: AbortSignal,
 ): Promise<void> {
-  // One that never got into the managers' list has the role of a manager, but nothing to be demoted from: the engine refuses.
+  // Docker refuses to demote a node that has the manager role but never became a Raft member.
   if (manager === null) return
   await setRole(engine, nodeId, 'worker', signal)
   await untilNodes(
@@ -71,16 +65,13 @@ export async function demote(
     {
       withinMs: 20_000,
       waiting: () => `${hostname} was still a manager`,
-      hint: 'Too few managers may answer to decide that; look at them on the Nodes page.',
+      hint: 'The swarm may have lost quorum. Check the managers on the Nodes page.',
     },
     signal,
   )
 }
 
-/**
- * Takes a node out of the swarm's list, ready or not; one that is not in it is fine. A manager is demoted before.
- * DELETE /nodes/{id}?force=1.
- */
+/** Force-removes a node, demoting it first if it is a manager. Does nothing if the node does not exist. */
 export async function removeNode(engine: Engine, nodeId: string, signal: AbortSignal): Promise<void> {
   const node = (await nodesPatiently(engine, signal)).find(({ id }) => id === nodeId)
   if (node === undefined) return

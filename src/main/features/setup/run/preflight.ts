@@ -1,4 +1,4 @@
-// The last look before anything changes: every machine answers, its engine too, and none is in another swarm.
+// The final check before the swarm changes: Docker responds on every server, and none is in another swarm.
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -28,15 +28,15 @@ export const preflight: Work = {
     )
     const silent = machines.filter((_, index) => answers[index] === null).map(({ name }) => name)
     if (silent.length > 0) {
-      return `${machines.length - silent.length} of ${machines.length} answer; ${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not`
+      return `${machines.length - silent.length} of ${machines.length} servers responded; ${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} not responding`
     }
-    return machines.length === 1 ? 'It answers' : `All ${machines.length} answer`
+    return machines.length === 1 ? 'The server responded' : `All ${machines.length} servers responded`
   },
 }
 
 /**
- * Null for one that does not answer once a run has begun on any: its own step fails then, or the test of the whole swarm where
- * it has joined. It holds back no others, and can be left out.
+ * On a resumed run, returns null for an unreachable server so that it does not block the others. Its join step
+ * or the network test fails later, and the user can then skip it.
  */
 async function look(context: RunContext, machine: SceneMachine): Promise<Standing | null> {
   const { scene, wasBegun } = context
@@ -63,16 +63,16 @@ async function look(context: RunContext, machine: SceneMachine): Promise<Standin
   return standing
 }
 
-/** The swarm that is joined has a leader, and its managers are known from now on. */
+/** Verifies that the swarm has a leader, and records its managers. */
 async function lookAtSwarm(context: RunContext): Promise<void> {
   const engine: Engine = await context.tools.connectedEngine(context.signal)
   const standing = await readStanding(engine, context.signal)
   if (context.scene.swarmId !== null && standing.swarmId !== context.scene.swarmId) {
     throw new AppError(
       'engine.conflict',
-      'The connection leads to another swarm than when this set-up began.',
+      'The connection points to a different swarm than when this setup started.',
       {
-        hint: 'Begin a new set-up for the swarm that is there now.',
+        hint: 'Start a new setup for the current swarm.',
       },
     )
   }
@@ -88,7 +88,7 @@ async function lookAtSwarm(context: RunContext): Promise<void> {
   })
 }
 
-/** One engine that answers under two names would join itself. */
+/** A daemon that is listed under two addresses would try to join itself. */
 function refuseTwins(looks: ReadonlyArray<{ machine: SceneMachine; standing: Standing }>): void {
   const seen = new Map<string, string>()
   for (const { machine, standing } of looks) {
@@ -98,9 +98,9 @@ function refuseTwins(looks: ReadonlyArray<{ machine: SceneMachine; standing: Sta
     if (twin !== undefined) {
       throw new AppError(
         'engine.conflict',
-        `${machine.address} and ${twin} lead to the same engine (${standing.name}).`,
+        `${machine.address} and ${twin} point to the same Docker host (${standing.name}).`,
         {
-          hint: 'Take one of them out of the set-up.',
+          hint: 'Remove one of them from the setup.',
         },
       )
     }
@@ -114,7 +114,7 @@ function together(failures: readonly unknown[], machines: number): unknown {
   const said = failures.map(errorMessage)
   return new AppError(
     first.code,
-    `${failures.length} of ${machines} machines are not ready. ${said.join(' ')}`,
+    `${failures.length} of ${machines} servers are not ready. ${said.join(' ')}`,
     {
       hint: first.hint,
       cause: first,

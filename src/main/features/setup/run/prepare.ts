@@ -1,12 +1,12 @@
-// Repairs that the user left ticked: run on their machine before it joins, with what they print in the log.
+// Applies a selected fix to a server before it joins, and logs the output.
 import { AppError } from '../../../../shared/errors.ts'
 import type { MachineFacts, Repair } from '../../../../shared/model/setup.ts'
 import type { Work } from './work.ts'
 
-/** Installing Docker on a slow machine takes its time; milliseconds. */
+/** Installing Docker on a slow server can take a long time. */
 const limitMs = 20 * 60_000
 
-/** Runs all commands in one shell that stops at the first failure: as root, but for a login that cannot become root. */
+/** Runs the commands in one shell, as root if possible, and stops at the first failure. */
 export const prepare = (repair: Repair, root: MachineFacts['root']): Work => ({
   limitMs,
   breakable: true,
@@ -31,7 +31,9 @@ export const prepare = (repair: Repair, root: MachineFacts['root']): Work => ({
       if (signal.aborted || !(error instanceof AppError)) throw error
       throw new AppError(error.code, `${label} failed: ${error.message}`, {
         hint:
-          error.hint === '' ? 'Its output is in the log. Run it by hand there, or untick it.' : error.hint,
+          error.hint === ''
+            ? 'Check the log for details. Run the commands on the server yourself, or deselect this fix.'
+            : error.hint,
         cause: error,
       })
     }

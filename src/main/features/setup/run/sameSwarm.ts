@@ -1,4 +1,4 @@
-// Tells whether what an engine is in is the swarm of this run: nothing is ever taken out of another one.
+// Determines whether a server is in this run's swarm, so that it is never removed from a different one.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
@@ -8,10 +8,7 @@ import { setupLabel } from '../plan.ts'
 import type { RunScene } from '../setupDocument.ts'
 import { nodesPatiently } from './nodeObject.ts'
 
-/**
- * By the swarm's id where the engine knows it (managers), by the label this set-up gave it, else by the nodes and managers
- * that it names.
- */
+/** Matches managers by swarm ID or setup label, and other nodes by their node ID or known managers. */
 export function isOurs(standing: Standing, scene: RunScene): boolean {
   if (standing.state === 'inactive') return false
   if (standing.swarmId !== null) {
@@ -24,13 +21,13 @@ export function isOurs(standing: Standing, scene: RunScene): boolean {
 }
 
 /**
- * Whether a machine may be made to leave: it is in this run's swarm, or half way into it. What is half way into another one says
- * so by the node it is or the managers it knows; one that names none of them has only just begun.
+ * True if the server has fully or partially joined this run's swarm. A partial join to another swarm shows in
+ * its node ID or known managers. If it has neither, the join has only just started.
  */
 export function isOursToClear(standing: Standing, scene: RunScene): boolean {
   if (isOurs(standing, scene)) return true
   if (standing.state !== 'pending' && standing.state !== 'error') return false
-  // Before it has heard from a manager, it knows the address only that it was sent to.
+  // Until a manager responds, the daemon knows only the address that it was told to join.
   const wasSentThere = standing.managers.some(
     ({ nodeId, address }) => nodeId === '' && scene.doors.includes(address),
   )
@@ -38,9 +35,8 @@ export function isOursToClear(standing: Standing, scene: RunScene): boolean {
 }
 
 /**
- * The engine makes a swarm first and gives it its labels and settings a moment later: what lost its power in between is
- * a swarm of one node without labels, and without anything in it. Where this run had begun to make one there, it is that
- * one. GET /nodes, /services, /secrets, /configs.
+ * Docker creates a swarm first and applies its labels and settings shortly after. A power loss in between leaves
+ * an empty, unlabeled, single-node swarm. Callers treat it as this run's if the run had started an init there.
  */
 export async function isHalfMade(
   engine: Engine,
@@ -64,7 +60,6 @@ export async function isHalfMade(
   return nodes.length === 1 && empty.every(Boolean)
 }
 
-/** For a machine that is in another swarm; how much is known of that one is said. */
 export function otherSwarm(name: string, standing: Standing): AppError {
   const managers = standing.managers.map(({ address }) => address).join(', ')
   const which =
@@ -73,8 +68,8 @@ export function otherSwarm(name: string, standing: Standing): AppError {
       : managers === ''
         ? ''
         : `, with the managers ${managers}`
-  return new AppError('swarm.already', `${name} is in another swarm already${which}.`, {
-    hint: 'Let it leave that swarm first, or take it out of this set-up.',
+  return new AppError('swarm.already', `${name} is already in another swarm${which}.`, {
+    hint: 'Remove the server from that swarm first, or remove it from this setup.',
     details: {
       machine: name,
       swarmId: standing.swarmId,
@@ -83,13 +78,10 @@ export function otherSwarm(name: string, standing: Standing): AppError {
   })
 }
 
-/**
- * A locked engine does not tell its swarm: it is neither joined, nor made to leave. Once it is unlocked it does, and whether it is
- * this run's shows by itself. Errors: `swarm.locked`.
- */
+/** Throws `swarm.locked`. A locked daemon does not report its swarm, so it is unsafe to join or remove it. */
 export function refuseLocked(name: string, standing: Standing): void {
   if (standing.state !== 'locked') return
-  throw new AppError('swarm.locked', `${name} is in a swarm that is locked since its engine started.`, {
-    hint: `Unlock it there with docker swarm unlock and that swarm's unlock key, then try again. If nothing in that swarm is needed, run docker swarm leave --force there instead.`,
+  throw new AppError('swarm.locked', `${name} is in a swarm and has been locked since Docker started.`, {
+    hint: `Run docker swarm unlock on the server with that swarm's unlock key, then try again. If you no longer need that swarm, run docker swarm leave --force instead.`,
   })
 }

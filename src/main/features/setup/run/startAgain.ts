@@ -1,4 +1,4 @@
-// Engines that a run starts again, because that alone gives them back what they lack: see `overlayPart.ts`, and `verify.ts`.
+// Restarts Docker on servers whose overlay networking is broken, because nothing else fixes it. See verify.ts.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -20,22 +20,22 @@ import { managerEngine } from './managerEngine.ts'
 import { untilNodes } from './nodeObject.ts'
 import type { RunContext } from './work.ts'
 
-/** Each was ready when it had joined; after another manager took the lead all report anew. Milliseconds. */
+/** Nodes were ready when they joined, but must all report in again after a leader change. */
 export const readyMs = 15_000
-export const notReadyHint = 'Check that these machines run and reach the managers, then try again.'
+export const notReadyHint = 'Check that these servers are running and can reach the managers, then try again.'
 
-/** Of engines that have to be started again, as many as that takes; milliseconds. */
+/** Extra time that the verify step allows for all restarts together. */
 export const startAgainMs = 180_000
 
-/** One restart from the first word to the unlock key, at the most; milliseconds. */
+/** The limit for one restart, including unlocking. */
 const ownMs = 5 * 60_000
 
 const container = z.object({ Labels: z.record(z.string(), z.string()).nullish() })
 
 /**
- * Gives every machine of this run its part in overlay networks back, where its engine lost it. One that cannot be started again
- * is left: the test of the overlay says what does not work.
- * @returns what is to be said of it; empty in the usual case
+ * Restarts Docker on every server that cannot create overlay networks. Servers that cannot be restarted are
+ * skipped, and the overlay test reports them.
+ * @returns a suffix for the step's result, or an empty string if nothing was restarted
  */
 export async function overlaysEverywhere(context: RunContext): Promise<string> {
   const { scene, tools, signal } = context
@@ -45,7 +45,7 @@ export async function overlaysEverywhere(context: RunContext): Promise<string> {
       try {
         return await lacksOverlays(await tools.host(id).engine(signal), signal)
       } catch (error) {
-        // One that does not answer holds back no others.
+        // An unreachable server must not block the others.
         if (signal.aborted || !(error instanceof AppError)) throw error
         return false
       }
@@ -53,18 +53,18 @@ export async function overlaysEverywhere(context: RunContext): Promise<string> {
   )
   const started: string[] = []
   for (const machine of inside.filter((_, index) => lacking[index])) {
-    context.say(`${machine.name} makes no overlay networks; starting its engine again`)
+    context.say(`Restarting Docker on ${machine.name} because it cannot create overlay networks`)
     if (await startAgain(context, machine)) started.push(machine.name)
   }
   return started.length === 0
     ? ''
-    : `; the engine of ${started.join(', ')} was started again, since it made no overlay networks`
+    : `; restarted Docker on ${started.join(', ')} because it could not create overlay networks`
 }
 
 /**
- * Has its engine stopped and started until it has its part in the swarm and in overlay networks.
- * @returns false where it may not be stopped or nothing known starts it; nothing was done then.
- * Errors: `docker.notRunning`, `engine.failed` where it never gets its part, `timeout` where it is not ready again.
+ * Restarts Docker until the server is back in the swarm with working overlay networking.
+ * Throws `docker.notRunning`, `engine.failed` if restarts do not help, or `timeout` if it does not become ready.
+ * @returns false, without changing anything, if stopping Docker is unsafe or its init system is unknown
  */
 export const startAgain = (context: RunContext, machine: SceneMachine): Promise<boolean> =>
   withoutAutolock(context, () => startUntilWhole(context, machine))
@@ -73,7 +73,7 @@ async function startUntilWhole(context: RunContext, machine: SceneMachine): Prom
   const { signal, tools } = context
   const { id, name, role } = machine
   for (let starts = 1; ; starts += 1) {
-    // Under autolock a manager comes back locked. Read before: where nobody tells the key, nothing is stopped.
+    // With autolock, a manager restarts locked. Read the key first, so that nothing is stopped if that fails.
     const key = role === 'manager' ? await readUnlockKey(await managerEngine(context), signal) : ''
     let found: RaftMachine
     try {
@@ -82,7 +82,7 @@ async function startUntilWhole(context: RunContext, machine: SceneMachine): Prom
       if (signal.aborted || !(error instanceof AppError)) throw error
       return false
     }
-    // Neither a stop nor the end of the step's time may leave it down, or locked.
+    // Use a separate signal, so that a user stop or step timeout cannot leave Docker down or locked.
     const own = { ...context, signal: AbortSignal.timeout(ownMs) }
     const down = new EngineDown(name, (limit) => tools.host(id).shell(limit))
     for await (const { detail } of restart(down, found, own.signal)) context.say(detail)
@@ -93,17 +93,14 @@ async function startUntilWhole(context: RunContext, machine: SceneMachine): Prom
     if (starts === mostStarts) {
       throw new AppError(
         'engine.failed',
-        `${name} is back, but its engine makes no overlay networks, after ${starts} starts.`,
-        { hint: 'Look into the log of its engine.' },
+        `${name} still cannot create overlay networks after ${starts} Docker restarts.`,
+        { hint: 'Check the Docker daemon log on the server.' },
       )
     }
   }
 }
 
-/**
- * GET /containers/json: containers that are no tasks would stop with it, and tasks of a swarm that is in use.
- * Errors: `engine.conflict`, as `stoppable`.
- */
+/** Throws `engine.conflict` if a restart would stop standalone containers, or tasks of a swarm that is in use. */
 async function stoppableMachine(
   { tools, signal, mayStopTasks }: RunContext,
   { id, name }: SceneMachine,
@@ -119,17 +116,14 @@ async function stoppableMachine(
     Labels?.['com.docker.swarm.task.id'] !== undefined
   const stopping = running.filter((each) => !mayStopTasks || !isTask(each)).length
   if (stopping > 0) {
-    throw new AppError(
-      'engine.conflict',
-      `${name} runs ${stopping} containers that would stop with its engine.`,
-    )
+    throw new AppError('engine.conflict', `Restarting Docker on ${name} would stop ${stopping} containers.`)
   }
   const machine = await lookAt(await host.shell(signal), await dockerRootDir(engine, signal), signal)
   stoppable(machine, name)
   return machine
 }
 
-/** Until the others count on it again: no second manager may stop before. */
+/** The node must be ready and reachable again before another manager is restarted. */
 async function countedAgain(context: RunContext, machine: SceneMachine): Promise<void> {
   const nodeId = context.scene.nodeIds[machine.id]
   const isBack = ({ id, state, manager }: SwarmNode): boolean =>
@@ -139,7 +133,7 @@ async function countedAgain(context: RunContext, machine: SceneMachine): Promise
     (nodes) => (nodes.some(isBack) ? true : null),
     {
       withinMs: readyMs + context.tools.electionMs,
-      waiting: () => `${machine.name} was not back`,
+      waiting: () => `${machine.name} had not rejoined`,
       hint: notReadyHint,
     },
     context.signal,

@@ -1,4 +1,4 @@
-// A run as steps for the engine of all actions: taking machines into a swarm, and out of it again.
+// Builds the operation steps that add servers to a swarm or remove them.
 import { AppError, assertNever } from '../../../../shared/errors.ts'
 import type { MachineFacts, Repair } from '../../../../shared/model/setup.ts'
 import type { Step } from '../../../core/actions/steps.ts'
@@ -15,8 +15,8 @@ import { verify } from './verify.ts'
 import { asStep, type Running, type Work } from './work.ts'
 
 /**
- * Each looks first whether it is done: taking them all again goes on where a run stopped.
- * @param roots by machine, how its login becomes root
+ * Each step first checks whether it is already done, so running all of them again resumes a stopped run.
+ * @param rootAccess how the user gets root access, by server ID
  */
 export function addSteps(
   running: Running,
@@ -54,15 +54,15 @@ const missing = (id: string): never => {
   throw new AppError('internal', `There is no repair for ${id}.`)
 }
 
-/** Workers leave side by side, then managers one after the other, the first one last. A dead one holds up nobody. */
+/** Workers leave in parallel, then managers one at a time. An unreachable server does not block the others. */
 export function removeSteps(running: Running): Step[] {
   const { scene, wasBegun } = running
-  const look = { id: 'look', machineId: null, title: 'Look what runs there', needs: [] }
+  const look = { id: 'look', machineId: null, title: 'Check whether the swarm is in use', needs: [] }
   const inside = scene.machines.filter(({ id }) => wasBegun(id))
   const out = ({ id, name }: SceneMachine, needs: readonly string[]): Step =>
     asStep(
       running,
-      { id: `out:${id}`, machineId: id, title: `Take ${name} out of the swarm`, needs },
+      { id: `out:${id}`, machineId: id, title: `Remove ${name} from the swarm`, needs },
       takeOut,
       'go on',
     )
@@ -70,7 +70,7 @@ export function removeSteps(running: Running): Step[] {
   const managers = inside.filter(({ role }) => role === 'manager')
   const steps = [asStep(running, look, lookForLoss), ...workers.map((machine) => out(machine, ['look']))]
   let before = ['look', ...workers.map(({ id }) => `out:${id}`)]
-  // The one that came last goes first.
+  // Managers leave in reverse join order.
   const inOrder = [
     ...managers.filter(({ id }) => id !== scene.first).toReversed(),
     ...managers.filter(({ id }) => id === scene.first),

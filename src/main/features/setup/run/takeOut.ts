@@ -1,4 +1,4 @@
-// Taking machines out of the swarm again that a run took in.
+// The undo steps, which remove the servers that a run added.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
@@ -16,7 +16,7 @@ import { demote, nodesPatiently, removeNode } from './nodeObject.ts'
 import { machineOf, type RunContext, type Work } from './work.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
-/** One of a new swarm only leaves: the swarm goes as a whole. Else its tasks move on first, and the others forget it. */
+/** A new swarm is dissolved, so its servers just leave. In an existing swarm, nodes are also drained and removed. */
 export const takeOut: Work = {
   limitMs: 200_000,
   breakable: false,
@@ -34,7 +34,7 @@ export const takeOut: Work = {
     try {
       return await leave(context, machine)
     } finally {
-      // Also of a machine that does not answer any more: the swarm shall not wait for it.
+      // Remove the node even if the server is unreachable, so that the swarm does not wait for it.
       if (node !== undefined) {
         await removeNode(manager, node.id, signal)
         await context.tools.forget(node.id)
@@ -43,11 +43,11 @@ export const takeOut: Work = {
   },
 }
 
-/** Undoing is not kept for ever by a task that does not stop, or has no other place. */
+/** A task that will not stop or cannot be rescheduled must not block the undo forever. */
 const emptyMs = 60_000
 const lookEveryMs = 300
 
-/** A node that joined takes tasks at once: they move on first. POST /nodes/{id}/update, then GET /tasks until none runs there, for a minute at most. One that is down has nothing to move. */
+/** A node receives tasks as soon as it joins, so they must be moved first. A node that is down has none to move. */
 async function emptyNode(
   { say, signal }: Pick<RunContext, 'say' | 'signal'>,
   manager: Engine,
@@ -70,8 +70,8 @@ const service = z.object({ Spec: z.object({ Name: text, Labels: labelMap }) })
 const patienceMs = 10_000
 
 /**
- * Before machines are taken out: what the test of the network left goes, and a new swarm that somebody uses by now is not undone.
- * GET /services and GET /nodes on a manager. Errors: `engine.conflict`.
+ * Runs before any server is removed. In an existing swarm, it cleans up after the network test. For a new swarm,
+ * it throws `engine.conflict` if the swarm is now in use.
  */
 export const lookForLoss: Work = {
   limitMs: 60_000,
@@ -80,7 +80,7 @@ export const lookForLoss: Work = {
     const { scene, signal } = context
     if (scene.kind === 'join') {
       await removeTests(await managerEngine(context), scene.setupId, signal)
-      return 'Its other nodes stay as they are'
+      return 'The existing nodes are not affected'
     }
     const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
     let names: string[]
@@ -93,7 +93,7 @@ export const lookForLoss: Work = {
       ])
       names = listOf(raw, 'the services')
         .map((each) => parseRecord(service, each, 'a service').Spec)
-        // Earlier releases also made a first service on request.
+        // Earlier releases could also create a sample service.
         .filter(({ Labels }) => ![Labels[verifyLabel], Labels[setupLabel]].includes(scene.setupId))
         .map(({ Name }) => Name)
       const mine = new Set(Object.values(scene.nodeIds))
@@ -102,13 +102,13 @@ export const lookForLoss: Work = {
         .filter(({ id, hostname }) => !mine.has(id) && !hosts.has(hostname))
         .map(({ hostname }) => hostname)
     } catch (error) {
-      // A swarm that never got this far, or whose managers are gone, has nothing to lose that could be seen.
+      // If the swarm was never created or its managers are down, there is nothing to check.
       if (signal.aborted) throw error
-      return 'No manager tells what runs there'
+      return 'Could not check, because no manager responded'
     }
-    if (names.length > 0) throw loss(`It runs ${listed(names, 'service')} that this set-up did not make`)
-    if (strangers.length > 0) throw loss(`It has ${listed(strangers, 'node')} that this set-up did not join`)
-    return 'Nothing runs there'
+    if (names.length > 0) throw loss(`It runs ${listed(names, 'service')} that this setup did not create`)
+    if (strangers.length > 0) throw loss(`It has ${listed(strangers, 'node')} that this setup did not add`)
+    return 'The swarm is not in use'
   },
 }
 
@@ -116,6 +116,6 @@ const listed = (names: readonly string[], what: string): string =>
   `${names.length === 1 ? `a ${what}` : `${names.length} ${what}s`} (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''})`
 
 const loss = (why: string): AppError =>
-  new AppError('engine.conflict', `The swarm was not undone. ${why}.`, {
-    hint: 'Remove what is there first, or let the nodes leave on the Nodes page one by one.',
+  new AppError('engine.conflict', `The setup was not undone because the swarm is in use. ${why}.`, {
+    hint: 'Remove those services or nodes first, or remove the nodes one by one on the Nodes page.',
   })

@@ -1,4 +1,4 @@
-// The proof that it is a sound swarm: every node ready, and every container reaches every other one over an overlay network.
+// Verifies that every node is ready and that containers on all nodes can reach each other over an overlay network.
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -21,10 +21,10 @@ import {
   type TriedOverlay,
 } from '../../nodes/index.ts'
 
-/** One that has just come back may miss a heartbeat, and one whose cable was out has to find the managers first; milliseconds. */
+/** A restarted node may miss a heartbeat, and a disconnected one has to find the managers again. */
 const blinkMs = 8000
 
-/** Nodes of a swarm that was there before are tried as well, but not more than so many. */
+/** Limits how many existing nodes take part in the test. */
 const mostMembers = 20
 
 export const verify: Work = {
@@ -39,19 +39,19 @@ export const verify: Work = {
     const remark = `${startedAgain}${said}`
     const image = scene.verifyImage
     const areReady = readyText(nodes)
-    if (image === null) return `${areReady}; the overlay was not tried${remark}`
+    if (image === null) return `${areReady}; the overlay network was not tested${remark}`
     const names = placesOf(scene, nodes)
     if (names.size < 2) {
       return nodes.length === 1
-        ? `The node is ready; there is no other one to reach${remark}`
-        : `${areReady}; fewer than two take tasks, so the overlay was not tried${remark}`
+        ? `The node is ready; a single node needs no network test${remark}`
+        : `${areReady}; fewer than two accept tasks, so the overlay network was not tested${remark}`
     }
     return `${areReady}; ${await soundOverlay(context, { engine, names, image })}${remark}`
   },
 }
 
 async function allReady(context: RunContext, engine: Engine): Promise<readonly SwarmNode[]> {
-  context.say('Waiting until all nodes are ready')
+  context.say('Waiting for all nodes to be ready')
   const { nodeIds, machines } = context.scene
   const expected = Object.values(nodeIds)
   const notReadyIn = (nodes: readonly SwarmNode[]): string[] =>
@@ -69,21 +69,23 @@ async function allReady(context: RunContext, engine: Engine): Promise<readonly S
   )
 }
 
-/** Nodes that this set-up did not join may be away: they do not hold it up, and are named. Pure. */
+/** Existing nodes that are not ready are listed, but do not block the setup. */
 export function readyText(nodes: ReadonlyArray<Pick<SwarmNode, 'hostname' | 'state'>>): string {
   const away = nodes.filter(({ state }) => state !== 'ready').map(({ hostname }) => hostname)
   if (away.length === 0) return `All ${nodes.length} nodes are ready`
   const shown = away.slice(0, 3).join(', ')
   const more = away.length > 3 ? ` and ${away.length - 3} more` : ''
-  return `${nodes.length - away.length} of ${nodes.length} nodes are ready, ${shown}${more} ${away.length === 1 ? 'is' : 'are'} not`
+  return `${nodes.length - away.length} of ${nodes.length} nodes are ready (${shown}${more} ${away.length === 1 ? 'is' : 'are'} not)`
 }
 
 const notReadyText = (names: readonly string[]): string =>
   `${names.join(', ')} ${names.length === 1 ? 'was' : 'were'} not ready`
 const notReady = (names: readonly string[]): AppError =>
-  new AppError('engine.failed', `${notReadyText(names)} while the overlay was tried.`, { hint: notReadyHint })
+  new AppError('engine.failed', `${notReadyText(names)} during the overlay network test.`, {
+    hint: notReadyHint,
+  })
 
-/** Where a global service has a task, by name: every active node that is ready. */
+/** Returns hostnames by node ID. The test is a global service, so it runs only on active, ready nodes. */
 function placesOf({ nodeIds }: RunScene, nodes: readonly SwarmNode[]): ReadonlyMap<string, string> {
   const own = new Set(Object.values(nodeIds))
   const able = nodes.filter(({ state, availability }) => state === 'ready' && availability === 'active')
@@ -95,7 +97,7 @@ function placesOf({ nodeIds }: RunScene, nodes: readonly SwarmNode[]): ReadonlyM
   )
 }
 
-/** Tries it; where a node is left out, its engine is started again, and where anything does not work, all is tried once more. */
+/** If the first test fails, restarts Docker on isolated nodes and tests once more. */
 async function soundOverlay(
   context: RunContext,
   plan: Pick<OverlayPlan, 'engine' | 'names' | 'image'>,
@@ -129,17 +131,20 @@ async function soundOverlay(
   for (const machine of lonelyOf(soon.pairs, scene)) {
     const { name } = machine
     if (context.mayStopTasks)
-      context.say(`${name} missed the others when it joined; starting its engine again`)
+      context.say(`Restarting Docker on ${name} because it did not discover the other nodes when it joined`)
     if (context.mayStopTasks && (await startAgain(context, machine))) started.push(name)
-    else stillLonely.push(`Start Docker again on ${name}, which may have missed the others when it joined`)
+    else
+      stillLonely.push(
+        `Restart Docker on ${name}, which may not have discovered the other nodes when it joined`,
+      )
   }
   const said = verdictOf(await test(tools.gossipMs), plan.names, stillLonely)
   return started.length === 0
     ? said
-    : `${said}, since the engine of ${started.join(', ')} was started again: it had missed the others`
+    : `${said}; restarted Docker on ${started.join(', ')} because it had not discovered the other nodes`
 }
 
-/** Says which nodes are away, and throws where one stays away. */
+/** The returned function describes nodes that are not ready, and throws if one does not recover in time. */
 function awayOf(
   { signal, tools }: RunContext,
   { engine, names }: Pick<OverlayPlan, 'engine' | 'names'>,
@@ -155,20 +160,20 @@ function awayOf(
       return ''
     }
     if (Date.now() - allSeen > blinkMs + tools.electionMs) throw notReady(lost)
-    return `; ${lost.join(', ')} ${lost.length === 1 ? 'has' : 'have'} to be ready again`
+    return `; ${lost.join(', ')} ${lost.length === 1 ? 'is' : 'are'} not ready yet`
   }
 }
 
 /**
- * Machines that reach nobody and that nobody reaches, though others do; never the one that made the swarm. Such an engine joined
- * before it was told of any other node, and never looks for them again (libnetwork joins its gossip once, with the managers known
- * at that moment). Started again it finds them. Pure.
+ * Finds servers with no overlay connectivity in either direction, excluding the first manager. This happens if
+ * a daemon joins before it learns of any other node: libnetwork joins the gossip cluster only once, with the
+ * managers known at that time. A restart fixes it.
  */
 export function lonelyOf(
   pairs: readonly OverlayPair[],
   { machines, first, nodeIds }: Pick<RunScene, 'machines' | 'first' | 'nodeIds'>,
 ): SceneMachine[] {
-  // Where nothing works at all it is the network between them; of two nodes the later one may have missed the first.
+  // If every route fails, the network itself is at fault. With only two nodes, the second may still be isolated.
   if (pairs.length > 2 && !pairs.some(works)) return []
   return machines.filter(({ id }) => {
     const own = pairs.filter(({ from, to }) => [from, to].includes(nodeIds[id] ?? ''))

@@ -1,4 +1,4 @@
-// The way into the swarm at this moment: a token, and the managers to go to with it.
+// Reads the current join token and manager addresses.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readJoinToken, readStanding, type Standing } from '../../../core/docker/membership.ts'
@@ -11,14 +11,11 @@ import type { RunContext } from './work.ts'
 export interface WayIn {
   readonly token: string
   readonly remoteAddrs: readonly string[]
-  /** What is to be said of it; empty in the usual case. */
+  /** A suffix for the step's result. Usually empty. */
   readonly remark: string
 }
 
-/**
- * For a machine that is not in. GET /swarm and /nodes: the token is read at this moment, and where to go with it.
- * Errors: `swarm.noQuorum` and the like.
- */
+/** Throws `swarm.noQuorum` or a similar error if the swarm has no leader. */
 export async function findWayIn(context: RunContext, machine: SceneMachine, manager: Engine): Promise<WayIn> {
   const remark = await mendHalfJoined(context, machine, manager)
   if (machine.role === 'manager') await othersSettled(context, manager)
@@ -31,8 +28,8 @@ export async function findWayIn(context: RunContext, machine: SceneMachine, mana
 }
 
 /**
- * Before a manager joins: waits, for ten seconds at most, until one that has just come is settled. This run's own are, for
- * the next one begins only once all reach each other. Throws where the user stops the run meanwhile.
+ * Waits up to ten seconds for managers added outside this run to finish joining. This run's own managers have
+ * already finished. Throws if the user stops the run.
  */
 async function othersSettled(context: RunContext, manager: Engine): Promise<void> {
   const { scene, signal, stop } = context
@@ -44,7 +41,7 @@ async function othersSettled(context: RunContext, manager: Engine): Promise<void
       Object.values(scene.nodeIds),
       (others) => {
         const names = others.map(({ hostname }) => hostname || 'another manager')
-        const detail = `Waits until ${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} settled`
+        const detail = `Waiting until ${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} finished joining`
         context.say(detail, detail === told ? [] : [detail])
         told = detail
       },
@@ -55,7 +52,7 @@ async function othersSettled(context: RunContext, manager: Engine): Promise<void
   }
 }
 
-/** Those that answer, the leader first. */
+/** Lists reachable managers, starting with the leader. */
 function managerAddresses(
   nodes: readonly SwarmNode[],
   asked: Pick<Standing, 'nodeId' | 'nodeAddress'>,
@@ -64,10 +61,10 @@ function managerAddresses(
     .flatMap((node) => {
       const { id, manager, address } = node
       if (manager?.reachability !== 'reachable') return []
-      // One that was restored on another machine goes on giving the address of the first.
+      // A manager restored on a different server keeps reporting its old address.
       const old = id === asked.nodeId ? oldAddressOf(node, asked.nodeAddress) : null
       if (old !== null) return [{ leader: manager.leader, own: old.now }]
-      // A leader may give the address it listens on instead of one to reach it at.
+      // A leader may report its listen address (0.0.0.0) instead of a reachable one.
       const own = manager.address.startsWith('0.0.0.0') ? `${address}:2377` : manager.address
       return [{ leader: manager.leader, own }]
     })

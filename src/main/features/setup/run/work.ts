@@ -1,4 +1,4 @@
-// What a step of a set-up is made of: whether it is done already, doing it, and what it may use for that.
+// Defines a setup step and runs it with a timeout and retries.
 import { AppError } from '../../../../shared/errors.ts'
 import { saying, type Say } from '../../../core/actions/saying.ts'
 import type { Outcome, Step } from '../../../core/actions/steps.ts'
@@ -11,84 +11,80 @@ import type { PlannedStep } from '../plan.ts'
 import type { RunScene, SceneMachine } from '../setupDocument.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
-/** What lies outside of the run: machines, the swarm that is joined, the saved connection. */
+/** A run's access to the servers, the existing swarm and the saved connection. */
 export interface RunTools {
-  /** How long managers that lost their leader are given to find one, as after a cable was out; milliseconds. */
+  /** How long to wait for managers to elect a leader, for example after a network outage. */
   readonly electionMs: number
   /**
-   * How long nodes are given to find each other on the overlay; milliseconds. An engine that missed the others when it joined
-   * looks for them again once a minute (libnetwork's rejoinClusterInterval).
+   * How long to wait for nodes to discover each other on the overlay network. A daemon that missed the others
+   * when it joined retries once a minute (libnetwork's rejoinClusterInterval).
    */
   readonly gossipMs: number
-  /** Stays open between steps. */
+  /** The connection stays open between steps. */
   host(machineId: string): Host
-  /** The next use of its machine logs in anew, as groups hold for new logins only. */
+  /** Also forces a new login, so that group changes take effect. */
   repaired(repair: Repair): void
-  /** The connected manager of the swarm that is joined. Errors: the link's, `connection.*`. */
+  /** The connected manager of the existing swarm. Throws transport errors and `connection.*`. */
   connectedEngine(signal: AbortSignal): Promise<Engine>
-  /** A node that is in the swarm already, over its link. Errors: `nodeLink.*`, `ssh.*`. */
+  /** Connects to an existing node. Throws `nodeLink.*` and `ssh.*`. */
   memberHost(nodeId: string, signal: AbortSignal): Promise<Host>
-  /** Has the saved connection and its links to nodes know a machine that joined. */
+  /** Saves how to connect to a server that has joined. */
   remember(machine: SceneMachine, nodeId: string): Promise<void>
-  /** Forgets what `remember` kept. */
+  /** Deletes the node connection that `saveNodeLink` saved. */
   forget(nodeId: string): Promise<void>
-  /** The unlock key of the swarm that a set-up makes, until the set-up is removed or undone. */
+  /** Stores the new swarm's unlock key until the setup is deleted or undone. */
   readonly unlockKeys: { hold(key: string): Promise<void>; forget(): void }
 }
 
 export interface RunContext {
   readonly tools: RunTools
-  /** As it is now, with all that was learned. */
+  /** Always includes the latest updates. */
   readonly scene: RunScene
-  /** The machine that the step is about; null where it is about all. */
+  /** Null if the step applies to all servers. */
   readonly machineId: string | null
-  /** Whether a run has sent this machine into the swarm: what is found there may be its doing. */
+  /** Whether a run has started an init or join on this server, and so may have caused its swarm state. */
   readonly wasBegun: (machineId: string) => boolean
-  /** The same of the machine that the step is about, before the step began. */
+  /** The value of `wasStarted` for this step's server before the step ran. */
   readonly begunBefore: boolean
-  /** Machines that this run gives up, as those that died. */
+  /** Servers that the user chose to continue without. */
   readonly without: ReadonlySet<string>
-  /** Forgets a machine that was given up. */
+  /** Removes a skipped server from the setup. */
   readonly drop: (machineId: string) => void
-  /** Whether engines may be started again that run tasks: only before anybody uses the swarm. */
+  /** Whether Docker may be restarted on nodes that run tasks. True only until the setup has finished. */
   readonly mayStopTasks: boolean
-  /** Aborts when the step's time is up, and when the user stops the run, for what may be left in the middle. */
+  /** Aborts when the step times out. For a cancelable step, it also aborts when the user stops the run. */
   readonly signal: AbortSignal
-  /** The user's wish to stop alone: also ends what a step that goes on to its end waits for before it begins. */
+  /** Aborts only when the user stops the run. Non-cancelable steps use it for waits that are safe to interrupt. */
   readonly stop: AbortSignal
-  /** Writes down what was found out, at once. */
+  /** Persists the change immediately. */
   readonly learn: (facts: Partial<RunScene>) => void
-  /** What it is doing, one clause; and lines for the log. */
+  /** Reports a short progress message and optional log lines. */
   readonly say: Say
 }
 
 export interface Work {
-  /** Milliseconds it may take in all. */
   readonly limitMs: number
-  /** The user's stop ends it at once; otherwise it goes on to its end. */
+  /** If false, the step runs to completion even when the user stops the run. */
   readonly breakable: boolean
-  /** It sends its machine into the swarm. */
+  /** True if the step adds its server to the swarm. */
   readonly sendsIn?: boolean
-  /** In one clause, where it is so already; null where there is something to do. */
+  /** Returns a short result message if the step is already done, and otherwise null. */
   already?(context: RunContext): Promise<string | null>
-  /** Answers how it ended, one clause. */
+  /** Returns a short result message. */
   take(context: RunContext): Promise<string>
 }
 
-/** What all steps of one run share. */
+/** State shared by all steps of a run. */
 export interface Running extends Omit<RunContext, 'machineId' | 'begunBefore' | 'signal' | 'stop' | 'say'> {
-  /** Writes down that the machine is sent into the swarm from now on. */
+  /** Records that an init or join is about to start on the server. */
   readonly begin: (machineId: string) => void
 }
 
-/** A link that broke is opened once more: how far the step came is looked at first. */
+/** A lost connection is retried once. The retry first checks whether the step already finished. */
 const linkTries = 2
 const againMs = 1000
 
-/**
- * The planned step as the engine for steps takes it.
- * @param others it fails without keeping back those that need it, as when machines leave: one that is dead holds up nobody
- */
+/** @param onFailure with `go on`, dependent steps still run if this one fails */
 export function asStep(
   running: Running,
   { id, machineId, title, needs }: Pick<PlannedStep, 'id' | 'machineId' | 'title' | 'needs'>,
@@ -105,7 +101,7 @@ export function asStep(
         const signal = work.breakable ? AbortSignal.any([time, stop]) : time
         const context: RunContext = {
           ...running,
-          // What is learned meanwhile shows in it.
+          // A getter, so that updates made during the step are visible.
           get scene() {
             return running.scene
           },
@@ -121,7 +117,7 @@ export function asStep(
         } catch (error) {
           if (stop.aborted && (work.breakable || error === stop.reason)) return { state: 'stopped' }
           const said = time.aborted
-            ? new AppError('timeout', `${title}: not done within ${work.limitMs / 1000} s.`, { cause: error })
+            ? new AppError('timeout', `${title}: timed out after ${work.limitMs / 1000} s.`, { cause: error })
             : toAppError(machineId === null ? error : aboutMachine(machineOf(context).name, error), title)
           if (others === 'wait') throw said
           return { state: 'failed', detail: said.message, error: said }
@@ -130,7 +126,7 @@ export function asStep(
   }
 }
 
-/** Tries again over a new link where the link broke, and for a while where the managers have no leader at the moment. */
+/** Retries after a lost connection, and for a limited time while the swarm has no leader. */
 async function insistently(context: RunContext, work: Work): Promise<string> {
   let links = 1
   let leaderBy: number | null = null
@@ -142,14 +138,14 @@ async function insistently(context: RunContext, work: Work): Promise<string> {
       if (isLeaderless(error)) {
         leaderBy ??= Date.now() + leaderMs(context)
         if (Date.now() >= leaderBy) throw error
-        context.say('The managers look for a leader; waiting for them')
+        context.say('Waiting for the managers to elect a leader')
       } else {
         const broke = error instanceof AppError && error.code === 'link.lost'
         if (!broke || links === linkTries) throw error
         links += 1
-        context.say('The link broke; trying again')
+        context.say('Connection lost; retrying')
       }
-      // Nothing is under way meanwhile that a stop would leave in the middle.
+      // Nothing is in progress here, so it is safe to stop.
       await pause(againMs, AbortSignal.any([context.signal, context.stop]))
       context.stop.throwIfAborted()
     }
@@ -157,13 +153,12 @@ async function insistently(context: RunContext, work: Work): Promise<string> {
 }
 
 /**
- * How long a leader is waited for; milliseconds. A manager that had joined half counts already, and after a while apart the
- * managers took between 45 s and two minutes to find each other (seen with Engine 20.10).
+ * Retries wait longer, because a partially joined manager already counts toward quorum. After a partition,
+ * managers took between 45 s and two minutes to reconnect (seen with Docker 20.10).
  */
 const leaderMs = ({ tools, begunBefore }: RunContext): number =>
   begunBefore ? 3 * tools.electionMs : tools.electionMs
 
-/** The same error, with the machine's name before it. */
 export function aboutMachine(name: string, error: unknown): unknown {
   if (!(error instanceof AppError) || error.message.includes(name)) return error
   return new AppError(error.code, `${name}: ${error.message}`, {
@@ -173,10 +168,10 @@ export function aboutMachine(name: string, error: unknown): unknown {
   })
 }
 
-/** The machine a step is about. */
 export function machineOf({ machineId, scene }: Pick<RunContext, 'machineId' | 'scene'>): SceneMachine {
   const machine = scene.machines.find(({ id }) => id === machineId)
-  if (machine === undefined) throw new AppError('internal', `The step is about no machine (${machineId}).`)
+  if (machine === undefined)
+    throw new AppError('internal', `The step refers to an unknown server (${machineId}).`)
   return machine
 }
 

@@ -1,4 +1,4 @@
-// What has a good default and few people change: the addresses and port of the swarm's own networks, autolock, the test.
+// Rarely changed settings: address pools, data path port, autolock and the network test.
 import { Button, Checkbox, Select, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { plainText } from '../../../ui/form/inputProps.ts'
@@ -36,7 +36,7 @@ export function AdvancedPanel() {
     ...plainText,
   })
   const said = setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
-  /** With the swarm made there is nothing to choose of these any more. */
+  /** These settings cannot change after the swarm is created. */
   const isFixed = setup.inside.length > 0
   const subnet = Number(values.subnetSize)
   return (
@@ -57,17 +57,17 @@ export function AdvancedPanel() {
         <>
           <Row>
             <TextInput
-              label="Addresses for the swarm’s networks"
-              description="Services reach each other over overlay networks, which span all machines. They are cut from here."
+              label="Overlay address pools"
+              description="Overlay networks connect services across all servers. Their subnets are allocated from these ranges."
               placeholder={`Default: ${enginePool}`}
               disabled={isFixed}
               {...text('pools')}
             />
             <TextInput
-              label="Size of each network"
+              label="Subnet size"
               description={
                 poolSentence(values.pools, subnet) ??
-                'Bits of its address: a smaller number is a larger network.'
+                'The prefix length of each network. A smaller number means a larger network.'
               }
               inputMode="numeric"
               leftSection="/"
@@ -75,8 +75,8 @@ export function AdvancedPanel() {
               {...text('subnetSize')}
             />
             <TextInput
-              label="Port between the machines"
-              description="UDP, carries all traffic of these networks (data path). Another one where 4789 is taken, as by VMware NSX."
+              label="Data path port"
+              description="The UDP port for overlay traffic between servers. Change it if 4789 is in use, for example by VMware NSX."
               inputMode="numeric"
               disabled={isFixed}
               {...text('dataPathPort')}
@@ -87,8 +87,8 @@ export function AdvancedPanel() {
             label="Autolock: lock managers when they restart"
             description={
               choices.options.autolock
-                ? 'A copied disk gives nothing away, but a restarted manager waits for the unlock key. The key is shown at the end: store it.'
-                : 'Managers come back by themselves. Whoever copies a manager’s disk can read the swarm’s secrets. Can be changed later.'
+                ? 'Protects secrets if a manager’s disk is copied, but you must unlock each manager after a restart. Save the unlock key, which is shown at the end.'
+                : 'Managers rejoin automatically after a restart. Anyone with a copy of a manager’s disk can read the swarm’s secrets. You can change this later.'
             }
             checked={choices.options.autolock}
             disabled={isFixed}
@@ -102,15 +102,15 @@ export function AdvancedPanel() {
       <Addresses names={names} />
       <Row>
         <Checkbox
-          label="Test the network between all machines at the end"
-          description="A container on each sends to every other, and is removed again."
+          label="Test the network between all servers at the end"
+          description="Runs a temporary container on each server and checks that it can reach all the others."
           checked={values.verify}
           onChange={(event) => edit({ verify: event.currentTarget.checked })}
         />
         {values.verify && (
           <TextInput
-            label="Image for the test"
-            description="Every machine pulls it; it needs sh, nc and httpd, as busybox has."
+            label="Test image"
+            description="Every server pulls this image. Like busybox, it must include sh, nc and httpd."
             {...text('verifyImage')}
           />
         )}
@@ -129,7 +129,7 @@ interface CoveredProps {
   readonly onPool: (pool: string) => void
 }
 
-/** Machines whose own addresses the swarm's networks would soon take: they could not be reached from services. */
+/** Warns if overlay subnets would overlap server addresses, which makes those servers unreachable from services. */
 function Covered({ pools, subnet, onPool }: CoveredProps) {
   const { setup, names } = useSetup()
   const covered = coveredAddresses(setup, pools, subnet)
@@ -137,10 +137,10 @@ function Covered({ pools, subnet, onPool }: CoveredProps) {
   const of = [...new Set(covered.map((each) => names.get(each.machineId) ?? each.address))]
   const free = freePool(setup, subnet)
   return (
-    <div className={classes.covered}>
+    <div className={classes.overlapWarning}>
       <StatusWord status="warn">
-        The swarm’s networks would take addresses of{' '}
-        {of.length > 3 ? `${of.length} machines` : formatList(of)}.
+        The swarm’s networks would overlap the addresses of{' '}
+        {of.length > 3 ? `${of.length} servers` : formatList(of)}.
       </StatusWord>
       {free !== null && (
         <Button size="xs" variant="default" onClick={() => onPool(free)}>
@@ -151,7 +151,7 @@ function Covered({ pools, subnet, onPool }: CoveredProps) {
   )
 }
 
-/** Only machines with several addresses have a choice. */
+/** Shown only for servers with more than one address. */
 function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {
   const { setup, change } = useSetup()
   const several = setup.checks.filter(
@@ -160,7 +160,7 @@ function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {
   if (several.length === 0) return null
   return (
     <fieldset className={classes.addresses}>
-      <legend>Where the others reach each machine</legend>
+      <legend>Address that each server advertises to the others</legend>
       {several.map(({ machineId, facts }) => (
         <Select
           key={machineId}

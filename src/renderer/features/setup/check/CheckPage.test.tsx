@@ -1,4 +1,3 @@
-// The second page: it checks by itself, asks in place for what is missing, writes what is ticked, and shows the run.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -28,62 +27,62 @@ const accepting = {
 const checksOf = (page: DrawnSetup) => page.inputsOf('setup.check')
 
 describe('the check', () => {
-  it('begins by itself, once, for the machines that nobody has looked at', async () => {
+  it('starts automatically, once, for unchecked servers', async () => {
     const unread = choosing(draft(), { machines: checked(3).choices.machines })
     const page = drawSetup({ ...unread, checks: checked(1).checks }, 'check', accepting)
     await waitFor(() => expect(checksOf(page)).toEqual([{ id: 's1', machineIds: ['m2', 'm3'] }]))
     page.becomes({ recommendation: { managers: ['m1'], text: '' } })
-    await heading('1 of 3 machines are checked.')
+    await heading('1 of 3 servers checked.')
     expect(checksOf(page)).toHaveLength(1)
   })
 
-  it('says at the button why it waits, and at the name what is wrong with it', async () => {
+  it('shows a name conflict next to the button and on the field', async () => {
     const notReady = new AppError('setup.notReady', 'Another connection is named fra.', {
       field: 'choices.name',
     })
     drawSetup({ ...fresh(), notReady: notReady.toData() }, 'check')
-    const button = await screen.findByRole('button', { name: 'Set up 3 machines' })
+    const button = await screen.findByRole('button', { name: 'Set up 3 servers' })
     expect(button).toHaveAttribute('aria-disabled', 'true')
     expect(screen.getByRole('contentinfo')).toHaveTextContent('Another connection is named fra.')
     expect(screen.getByRole('textbox', { name: 'Name' })).toBeInvalid()
   })
 })
 
-describe('first contact', () => {
-  it('is compared at the machine, and one tick trusts the key and goes on', async () => {
+describe('unknown host keys', () => {
+  it('trusts the key and rechecks the server once the user confirms it', async () => {
     const page = drawSetup(notMet(fresh(), 'm3'), 'check', accepting)
-    await heading('2 of 3 machines are checked. Compare the key of 10.40.0.13 to go on.')
-    await userEvent.click(block('10.40.0.13').getByRole('checkbox', { name: /^I compared it/ }))
+    await heading('2 of 3 servers checked. Verify the host key of 10.40.0.13 to continue.')
+    await userEvent.click(block('10.40.0.13').getByRole('checkbox', { name: /^I verified/ }))
     await waitFor(() => expect(checksOf(page)).toEqual([{ id: 's1', machineIds: ['m3'] }]))
     expect(page.inputsOf('connections.trustHostKey')).toMatchObject([{ host: '10.40.0.13', remember: 'app' }])
     expect(screen.queryByText('The host key is not known yet')).toBeNull()
   })
 
-  it('has one box for several machines; of what is pasted, only the keys that agree are trusted', async () => {
+  it('shows one prompt for several servers and trusts only keys that match the pasted output', async () => {
     const other = 'B3Vw8mR1uTzY0c7JdLk5pXnB2sHfGa9eWoI6tKxC4vM'
     const page = drawSetup(notMet(notMet(fresh(), 'm3'), 'm2', other), 'check', accepting)
-    await userEvent.click(await screen.findByRole('button', { name: 'How to compare' }))
-    await userEvent.click(screen.getByLabelText('Or paste what they printed, all of it'))
+    await userEvent.click(await screen.findByRole('button', { name: 'How to verify' }))
+    await userEvent.click(screen.getByLabelText('Or paste the full output from all servers'))
     await userEvent.paste(`256 SHA256:${other} root@fra-2 (ED25519)`)
     await waitFor(() => expect(checksOf(page)).toEqual([{ id: 's1', machineIds: ['m2'] }]))
     expect(page.inputsOf('connections.trustHostKey')).toMatchObject([{ host: '10.40.0.12' }])
   })
 
-  it('never trusts another key than the one that is shown', async () => {
+  it('does not trust the key if the pasted fingerprint differs', async () => {
     const page = drawSetup(notMet(fresh(), 'm3'), 'check', accepting)
-    await userEvent.click(await screen.findByRole('button', { name: 'How to compare' }))
-    await userEvent.click(screen.getByLabelText('Or paste what it printed'))
+    await userEvent.click(await screen.findByRole('button', { name: 'How to verify' }))
+    await userEvent.click(screen.getByLabelText('Or paste the output'))
     await userEvent.paste('SHA256:C3Vw8mR1uTzY0c7JdLk5pXnB2sHfGa9eWoI6tKxC4vM')
-    expect(await screen.findByText(/Another key\. Do not trust it/)).toBeVisible()
+    expect(await screen.findByText(/The fingerprint does not match/)).toBeVisible()
     expect(page.inputsOf('connections.trustHostKey')).toEqual([])
   })
 })
 
 describe('passwords', () => {
-  it('are asked for in place; Enter hands one in for all that ask, and looks again', async () => {
+  it('submits one password for all servers that need it, then rechecks them', async () => {
     const page = drawSetup(asksPassword(asksPassword(fresh(), 'm3'), 'm2'), 'check', accepting)
-    const field = await screen.findByLabelText('Password of deploy@10.40.0.12')
-    expect(screen.queryByLabelText('Password of deploy@10.40.0.13')).toBeNull()
+    const field = await screen.findByLabelText('Password for deploy@10.40.0.12')
+    expect(screen.queryByLabelText('Password for deploy@10.40.0.13')).toBeNull()
     await userEvent.type(field, 'pass word{Enter}')
     await waitFor(() => expect(checksOf(page)).toEqual([{ id: 's1', machineIds: ['m2', 'm3'] }]))
     const [first, ...others] = page.kept().choices.machines
@@ -91,13 +90,13 @@ describe('passwords', () => {
     for (const each of others) expect(each.way).toMatchObject({ endpoint: { auth: { kind: 'password' } } })
   })
 
-  it('that are wrong say so at their field', async () => {
+  it('shows an error on the field if the password is wrong', async () => {
     const auth = { kind: 'password' as const, password: null }
     const base = checked(1)
     const own = choosing(base, { shared: { ...base.choices.shared, auth } })
     const error = new AppError('ssh.authFailed', 'It did not accept the password.', { details: { hop: 0 } })
     const page = drawSetup(refused(own, 'm1', { error: error.toData() }), 'check', accepting)
-    const field = await screen.findByLabelText('Password of deploy@10.40.0.11')
+    const field = await screen.findByLabelText('Password for deploy@10.40.0.11')
     expect(field).toHaveAccessibleDescription(/deploy@10\.40\.0\.11 did not accept the password\./)
     await userEvent.type(field, 'other{Enter}')
     await waitFor(() =>
@@ -108,7 +107,7 @@ describe('passwords', () => {
   })
 })
 
-it('a one-time code is asked for in the words of the machine, and given to that one alone', async () => {
+it('shows the prompt for a one-time code and sends the code only to that server', async () => {
   const error = new AppError('ssh.secretNeeded', 'deploy@10.40.0.11 asks for more: “Verification code”.', {
     details: { hop: 0, isQuestion: true },
   })
@@ -123,26 +122,26 @@ it('a one-time code is asked for in the words of the machine, and given to that 
   )
 })
 
-describe('what will be done', () => {
-  it('is ticked as proposed; a change is written, and what is needed says so', async () => {
+describe('the plan', () => {
+  it('preselects fixes, saves changes and warns if a required fix is deselected', async () => {
     const page = drawSetup(fresh(), 'check')
-    await heading('All 3 machines can join.')
+    await heading('All 3 servers can join.')
     const box = block('fra-1').getByRole('checkbox', { name: /^Install Docker 29\.1\.3/ })
     expect(box).toBeChecked()
     await userEvent.click(box)
     await waitFor(() => expect(page.kept().choices.repairs).toEqual({ [repair().id]: false }))
-    expect(block('fra-1').getByText(/cannot join without it/)).toBeVisible()
+    expect(block('fra-1').getByText(/cannot join without this fix/)).toBeVisible()
     await userEvent.click(block('fra-1').getByRole('button', { name: /^Show commands: Install Docker/ }))
     expect(block('fra-1').getByText('apt-get install -y docker.io')).toBeVisible()
   })
 
-  it('follows from the roles, and the sentence on what may fail with them', async () => {
+  it('updates the fault tolerance when roles change', async () => {
     const page = drawSetup(checked(3), 'check')
-    await screen.findByText('One may fail')
+    await screen.findByText('Tolerates 1 manager failure')
     await userEvent.click(
       within(screen.getByRole('radiogroup', { name: 'Role of fra-3' })).getByText('Worker'),
     )
-    expect(await screen.findByText('None may fail')).toBeVisible()
+    expect(await screen.findByText('No fault tolerance')).toBeVisible()
     await waitFor(() =>
       expect(Object.values(page.kept().choices.plans).map((each) => each.role)).toEqual([
         'manager',
@@ -152,7 +151,7 @@ describe('what will be done', () => {
     )
   })
 
-  it('goes on without a blocked way only where the user says so', async () => {
+  it('ignores a blocked port only if the user accepts it', async () => {
     const base = checked(2)
     const [first, second] = base.checks
     const blocked = finding({
@@ -164,15 +163,15 @@ describe('what will be done', () => {
       first === undefined || second === undefined ? [] : [{ ...first, findings: [blocked] }, second]
     const page = drawSetup({ ...base, checks }, 'check')
     await heading('fra-1 needs your attention.')
-    await userEvent.click(screen.getByRole('button', { name: 'Go on all the same' }))
-    await heading('All 2 machines can join.')
+    await userEvent.click(screen.getByRole('button', { name: 'Continue anyway' }))
+    await heading('All 2 servers can join.')
     await waitFor(() => expect(page.kept().choices.accepted).toEqual(['m1/reachability']))
   })
 
-  it('advanced choices are refused at their field, and written once they are right', async () => {
+  it('validates advanced settings and saves them once they are valid', async () => {
     const page = drawSetup(checked(3), 'check')
     await userEvent.click(await screen.findByRole('button', { name: /^Advanced/ }))
-    const port = screen.getByLabelText('Port between the machines')
+    const port = screen.getByLabelText('Data path port')
     await userEvent.clear(port)
     await userEvent.type(port, '80')
     expect(screen.getByText('A data path port is between 1024 and 49151.')).toBeVisible()
@@ -183,13 +182,13 @@ describe('what will be done', () => {
 })
 
 describe('the run', () => {
-  it('shows each step at its machine, and stops by the operation', async () => {
+  it('shows each step under its server and can be stopped', async () => {
     const stopping = { 'actions.detach': () => operation(fresh()) }
     const page = drawSetup({ ...fresh(), state: 'running', operationId: 'o1' }, 'machines', stopping)
     page.runs(operation(fresh()))
     await heading('Setting up fra: 0 of 5 steps done.')
     expect(page.path()).toBe('/setup/s1/check')
-    const steps = within(block('fra-1').getByRole('list', { name: 'Steps of fra-1' })).getAllByRole(
+    const steps = within(block('fra-1').getByRole('list', { name: 'Steps for fra-1' })).getAllByRole(
       'listitem',
     )
     expect(steps.map((each) => each.textContent)).toEqual([
@@ -200,7 +199,7 @@ describe('the run', () => {
     expect(page.inputsOf('actions.detach')).toEqual([{ operationId: 'o1' }])
   })
 
-  it('that stopped says why at the button; it goes on, without a dead machine too, or is undone', async () => {
+  it('shows why it stopped and offers to retry, skip the failed server or undo', async () => {
     const answers = {
       'setup.run': () => operation(fresh()),
       'setup.undo': () => operation(fresh()),
@@ -222,20 +221,20 @@ describe('the run', () => {
     await heading('Stopped: “Join fra-2 as a manager” failed.')
     expect(within(screen.getByRole('contentinfo')).getByText('fra-2 does not answer.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Run again' }))
-    await userEvent.click(screen.getByRole('button', { name: 'Leave fra-2 out' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Skip fra-2' }))
     await waitFor(() =>
       expect(page.inputsOf('setup.run')).toEqual([{ id: 's1' }, { id: 's1', without: ['m2'] }]),
     )
     await userEvent.click(screen.getByRole('button', { name: 'Undo…' }))
-    const dialog = within(await screen.findByRole('dialog', { name: 'Undo this set-up?' }))
-    expect(dialog.getByText('The swarm ends.')).toBeVisible()
+    const dialog = within(await screen.findByRole('dialog', { name: 'Undo this setup?' }))
+    expect(dialog.getByText('The swarm is deleted.')).toBeVisible()
     await userEvent.type(dialog.getByRole('textbox'), 'fra')
-    await userEvent.click(dialog.getByRole('button', { name: 'Undo the set-up' }))
+    await userEvent.click(dialog.getByRole('button', { name: 'Undo setup' }))
     await waitFor(() => expect(page.inputsOf('setup.undo')).toEqual([{ id: 's1' }]))
   })
 })
 
-describe('axe finds nothing', () => {
+describe('has no accessibility violations', () => {
   it.each([
     ['ready', () => fresh()],
     [

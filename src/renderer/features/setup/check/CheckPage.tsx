@@ -1,4 +1,4 @@
-// The second page: checks by itself, asks for what is missing at the machine, and turns into the progress of the run.
+// The wizard's second page. It checks the servers, prompts for missing input and shows the run's progress.
 import { Button } from '@mantine/core'
 import { IconPlayerStop, IconRefresh } from '@tabler/icons-react'
 import { useEffect, useMemo, useRef } from 'react'
@@ -51,12 +51,12 @@ export function CheckPage() {
       problem={run.problem(operation)}
       footer={<RunFooter run={run} operation={operation} waits={waits} />}
     >
-      {check.error !== null && <ErrorNotice error={check.error} title="The check was not begun." />}
+      {check.error !== null && <ErrorNotice error={check.error} title="The check could not be started." />}
       <div className={classes.columns}>
         <div className={classes.column}>
           <Panel
-            title="Machines"
-            count={isBegun ? machines.length : `${read} of ${machines.length} read`}
+            title="Servers"
+            count={isBegun ? machines.length : `${read} of ${machines.length} checked`}
             action={
               !isRunning && (
                 <Button
@@ -118,7 +118,7 @@ export function CheckPage() {
   )
 }
 
-/** Machines that a run stopped at: their own step failed, or the reason names them. */
+/** A server counts as failed if one of its steps failed or the operation's error mentions it. */
 const culprits = (
   operation: Operation | null,
   { byMachine }: PlacedSteps,
@@ -131,7 +131,7 @@ const culprits = (
       : [],
   )
 
-/** Whatever nobody has looked at is looked at once, as soon as the page is open. */
+/** Automatically checks each unchecked server once. */
 function useCheck() {
   const { setup, saved } = useSetup()
   const client = useClient()
@@ -142,7 +142,7 @@ function useCheck() {
     if (state === 'running') return
     const known = new Set([...inside, ...checks.map((each) => each.machineId)])
     const unchecked = choices.machines.filter((machine) => {
-      // Reached another way, it is another machine.
+      // A server must be checked again if its connection settings change.
       const way = `${machine.id} ${JSON.stringify(machineEndpoint(machine, choices.shared))}`
       if (known.has(machine.id) || asked.current.has(way)) return false
       asked.current.add(way)

@@ -1,4 +1,4 @@
-// What was found and is not repaired by the run: why it matters, what to do by hand, and for blocked ways, going on all the same.
+// A finding that the run does not fix, with manual remedies. Connectivity findings can be overridden.
 import { Button } from '@mantine/core'
 import type { Finding } from '../../../../shared/model/setup.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
@@ -33,20 +33,20 @@ export function FindingLine({
         </StatusWord>
         {error !== null && <CopyButton text={errorReport(error)} label="Copy details" />}
       </div>
-      <div className={classes.under}>
-        {reason !== '' && <p className={classes.why}>{reason}</p>}
-        {error !== null && error.hint !== reason && <p className={classes.why}>{error.hint}</p>}
+      <div className={classes.details}>
+        {reason !== '' && <p className={classes.explanation}>{reason}</p>}
+        {error !== null && error.hint !== reason && <p className={classes.explanation}>{error.hint}</p>}
         {remedies.map(({ id, label, commands, note }) => (
           <Unfold key={id} commands={commands} note={note} of={label}>
-            <span>To do by hand: {label}</span>
+            <span>Manual fix: {label}</span>
           </Unfold>
         ))}
         {about === 'reachability' && severity === 'blocking' && (
           <div className={classes.line}>
             <Button size="xs" variant="default" onClick={accept}>
-              {isAccepted ? 'Wait until it works' : 'Go on all the same'}
+              {isAccepted ? 'Stop ignoring' : 'Continue anyway'}
             </Button>
-            {isAccepted && <span className={typography.note}>You go on without this way.</span>}
+            {isAccepted && <span className={typography.note}>The setup will ignore this problem.</span>}
           </div>
         )}
       </div>

@@ -1,4 +1,4 @@
-// First contact: the keys that machines showed, to compare in place. What is ticked, or agrees with what was pasted, is trusted at once.
+// Asks the user to verify unknown host keys. A key is trusted once it is confirmed or matches pasted output.
 import { Checkbox, Textarea, UnstyledButton } from '@mantine/core'
 import { IconKey } from '@tabler/icons-react'
 import { useQueryClient } from '@tanstack/react-query'
@@ -48,9 +48,10 @@ export function KeyBox({ keys }: { readonly keys: readonly UnknownKey[] }) {
     >
       <p className={classes.keyHead}>
         <IconKey size={15} stroke={1.6} aria-hidden />
-        <b>First connection to {only?.of ?? formatPlural(keys.length, 'machine')}</b>
+        <b>First connection to {only?.of ?? formatPlural(keys.length, 'server')}</b>
         <span className={typography.note}>
-          {only === null ? 'their keys are' : 'its key is'} not known here yet, as with any new machine
+          {only === null ? 'their host keys are' : 'its host key is'} not known yet, which is normal for a new
+          server
         </span>
       </p>
       <ul className={classes.fingerprints}>
@@ -65,41 +66,41 @@ export function KeyBox({ keys }: { readonly keys: readonly UnknownKey[] }) {
         <Checkbox
           label={
             only === null
-              ? `I compared them: all ${keys.length} show the same keys`
-              : `I compared it: ${only.of} shows the same key`
+              ? `I verified that all ${keys.length} fingerprints match`
+              : `I verified that the fingerprint of ${only.of} matches`
           }
           checked={deed.busy}
           disabled={deed.busy}
           onChange={() => void trust(keys)}
         />
         <UnstyledButton className={classes.link} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-          How to compare
+          How to verify
         </UnstyledButton>
       </div>
       {isOpen && (
-        <div className={classes.how}>
-          <p>On the machine’s own console, or in what your provider shows at creation:</p>
+        <div className={classes.instructions}>
+          <p>Compare with the fingerprint that your provider shows, or run this on the server’s console:</p>
           <CommandLine
             commands={
               only === null
                 ? 'for key in /etc/ssh/ssh_host_*_key.pub; do ssh-keygen -lf $key; done'
                 : `ssh-keygen -lf ${keyFile(only.key.keyType)}`
             }
-            label="Command to compare"
+            label="Command to show the fingerprint"
           />
           <Textarea
-            label={only === null ? 'Or paste what they printed, all of it' : 'Or paste what it printed'}
+            label={only === null ? 'Or paste the full output from all servers' : 'Or paste the output'}
             value={pasted}
             onChange={(event) => paste(event.currentTarget.value)}
             rows={only === null ? 3 : 1}
-            classNames={{ input: classes.area ?? '' }}
+            classNames={{ input: classes.textarea ?? '' }}
             autoComplete="off"
             spellCheck={false}
           />
           {pasted.trim() !== '' && !deed.busy && <Verdict keys={keys} pasted={pasted} />}
         </div>
       )}
-      {deed.error !== null && <ErrorNotice error={deed.error} title="The key was not remembered." />}
+      {deed.error !== null && <ErrorNotice error={deed.error} title="The host key could not be saved." />}
     </section>
   )
 }
@@ -111,16 +112,20 @@ function Verdict({ keys, pasted }: { readonly keys: readonly UnknownKey[]; reado
     if (outcome === 'differs')
       return (
         <StatusWord status="bad" strong>
-          Another key. Do not trust it: somebody may be in between.
+          The fingerprint does not match. Do not trust this key: someone may be intercepting the connection.
         </StatusWord>
       )
     return (
       <StatusWord status="warn">
         {outcome === 'otherKind'
-          ? 'That is another key of the machine; it proves nothing here.'
-          : 'No whole SHA256 fingerprint is in it.'}
+          ? 'That fingerprint is for a different key type, so it cannot verify this key.'
+          : 'The text does not contain a complete SHA256 fingerprint.'}
       </StatusWord>
     )
   }
-  return <StatusWord status="warn">Not in it: {formatList(keys.map((each) => each.of))}</StatusWord>
+  return (
+    <StatusWord status="warn">
+      No matching fingerprint for {formatList(keys.map((each) => each.of))}
+    </StatusWord>
+  )
 }

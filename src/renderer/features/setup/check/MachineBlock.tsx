@@ -1,4 +1,4 @@
-// One machine: what it is, what was found and will be repaired, what it waits for; during the run, how far it is.
+// Shows one server's details, findings, fixes and prompts, and its progress during a run.
 import { Button, SegmentedControl, UnstyledButton } from '@mantine/core'
 import { IconCheck } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -27,12 +27,12 @@ import classes from '../Setup.module.css'
 
 export interface MachineBlockProps {
   readonly machine: SetupMachine
-  /** Keys of all machines that wait to be compared. */
+  /** The unverified host keys of all servers. */
   readonly keys: readonly UnknownKey[]
   readonly asks: readonly SecretAsk[]
-  /** Of the run; empty before it. */
+  /** Empty before the run starts. */
   readonly steps: readonly OperationStep[]
-  /** Goes on without this machine, which held up the run; left out: it did not. */
+  /** Set only if this server caused the run to fail. */
   readonly onLeaveOut?: () => void
 }
 
@@ -46,11 +46,11 @@ export function MachineBlock({ machine, keys, asks, steps, onLeaveOut }: Machine
   const isRunning = setup.state === 'running'
   return (
     <li className={classes.machine} aria-label={name} data-machine={id}>
-      <div className={classes.who}>
+      <div className={classes.identity}>
         <h3>{name}</h3>
         <span className={classes.login}>{machineLogin(machine, setup.choices.shared)}</span>
         {facts === null ? (
-          <span>{state.isLooking ? 'Being read' : 'Not read yet'}</span>
+          <span>{state.isLooking ? 'Checking' : 'Not checked yet'}</span>
         ) : (
           <>
             <span>{systemWords(facts)}</span>
@@ -58,15 +58,15 @@ export function MachineBlock({ machine, keys, asks, steps, onLeaveOut }: Machine
           </>
         )}
       </div>
-      <div className={classes.found}>
+      <div className={classes.findings}>
         {steps.length > 0 && <StepLines steps={steps} of={name} />}
         {steps.length === 0 && isInside && <StatusWord status="ok">In the swarm</StatusWord>}
         {onLeaveOut !== undefined && (
           <div className={classes.line}>
             <Button size="xs" variant="default" onClick={onLeaveOut}>
-              Leave {name} out
+              Skip {name}
             </Button>
-            <span className={typography.note}>The others go on without it.</span>
+            <span className={typography.note}>Continues the setup without this server.</span>
           </div>
         )}
         {!isRunning && (
@@ -111,21 +111,21 @@ function Findings({ machine, state, keys, asks, steps, isInside }: FindingsProps
   const ask = asks.find((each) => each.machineId === id)
   const open = state.open.filter(
     ({ error }) =>
-      // What is asked for in place is no fault.
+      // Hide findings that already have an inline prompt.
       !(key !== undefined && error?.code === 'ssh.hostKeyUnknown') &&
       !(ask !== undefined && error !== null && isAsked(ask, error.code)),
   )
   const hasNoLogin = state.check?.state === 'done' && state.check.facts === null && key === undefined
-  // A run that stopped has done some of them; the next check will tell, too.
+  // A stopped run may have applied some fixes since the last check.
   const isLeft = (repair: Repair) =>
     !steps.some((each) => each.state === 'done' && each.title === repair.title)
   const again = () => void client.setup.check({ id: setup.id, machineIds: [id] }).catch(tellFailure)
   if (state.isLooking)
     return (
       <>
-        <StatusWord status="busy">{state.check?.step || 'Looking'}</StatusWord>
-        <span className={classes.shape} aria-hidden />
-        <span className={classes.shape} aria-hidden />
+        <StatusWord status="busy">{state.check?.step || 'Checking'}</StatusWord>
+        <span className={classes.skeleton} aria-hidden />
+        <span className={classes.skeleton} aria-hidden />
       </>
     )
   return (
@@ -135,7 +135,7 @@ function Findings({ machine, state, keys, asks, steps, isInside }: FindingsProps
         (keys.length === 1 ? (
           <KeyBox keys={keys} />
         ) : (
-          <p className={typography.note}>Nothing is read from it before its key is compared, above.</p>
+          <p className={typography.note}>Verify the host key above to check this server.</p>
         ))}
       {ask !== undefined && <SecretForm key={`${ask.what} ${ask.hop}`} ask={ask} asks={asks} />}
       {state.repairs.filter(isLeft).map((each) => (
@@ -147,7 +147,7 @@ function Findings({ machine, state, keys, asks, steps, isInside }: FindingsProps
       {steps.length === 0 &&
         state.repairedThere.map((each) => (
           <StatusWord key={each.about} status="idle">
-            {each.text}: repaired at the other end
+            {each.text}: will be fixed on the other server
           </StatusWord>
         ))}
       {hasNoLogin && !isInside && (
@@ -167,7 +167,7 @@ function Findings({ machine, state, keys, asks, steps, isInside }: FindingsProps
             variant="default"
             onClick={() => change(({ choices }) => withoutMachine(choices, id))}
           >
-            Take it out
+            Remove
           </Button>
         </div>
       )}
@@ -179,14 +179,14 @@ function Findings({ machine, state, keys, asks, steps, isInside }: FindingsProps
 const isAsked = ({ what }: SecretAsk, code: string): boolean =>
   what === 'sudo' ? code === 'host.rootNeeded' : code.startsWith('ssh.')
 
-/** What is well, quietly; all of it on a press. */
+/** A summary that expands to the full list. */
 function FineLine({ state }: { readonly state: ReturnType<typeof machineState> }) {
   const [isOpen, setOpen] = useState(false)
   const words = fineWords(state)
   if (words === '') return null
   return (
     <div>
-      <p className={classes.fine}>
+      <p className={classes.passed}>
         <IconCheck size={15} stroke={1.8} aria-hidden />
         <span>{words}</span>
         <UnstyledButton className={classes.link} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
@@ -194,7 +194,7 @@ function FineLine({ state }: { readonly state: ReturnType<typeof machineState> }
         </UnstyledButton>
       </p>
       {isOpen && (
-        <ul className={classes.fineList}>
+        <ul className={classes.passedList}>
           {state.fine.map((each) => (
             <li key={each.about}>{each.text}</li>
           ))}

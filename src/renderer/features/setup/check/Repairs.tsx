@@ -1,4 +1,4 @@
-// What the run repairs on a machine before it joins: ticked as proposed, each with its commands.
+// A checkbox for a fix that runs before the server joins, with its commands.
 import { Checkbox } from '@mantine/core'
 import type { Repair } from '../../../../shared/model/setup.ts'
 import { useSetup } from '../setupContext.ts'
@@ -11,7 +11,7 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
   const { setup, names, change } = useSetup()
   const { id, label, commands, finding, note, needed } = repair
   const chosen = isChosen(setup, repair)
-  // A way that is blocked is found by the machine that sends.
+  // A blocked port is reported on the sending server, but may be fixed on the receiving one.
   const isOwn = setup.checks.some(
     (check) => check.machineId === repair.machineId && check.findings.some(({ text }) => text === finding),
   )
@@ -24,7 +24,9 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
           label={
             <>
               <b>{label}</b>{' '}
-              <span className={typography.note}>{isOwn ? lower(finding) : 'for the other machines'}</span>
+              <span className={typography.note}>
+                {isOwn ? lower(finding) : 'needed by the other servers'}
+              </span>
             </>
           }
           checked={chosen}
@@ -35,14 +37,14 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
         />
       </Unfold>
       {needed && !chosen && (
-        <p className={classes.needed}>
-          {name} cannot join without it. Tick it, or do it yourself and check again.
+        <p className={classes.requiredWarning}>
+          {name} cannot join without this fix. Select it, or apply it yourself and check again.
         </p>
       )}
     </div>
   )
 }
 
-/** In the middle of a line; names such as `Docker` and `MTU` keep their capital. */
+/** Lowercases only common words, so that names such as `Docker` and `MTU` keep their capitals. */
 const lower = (text: string): string =>
   /^(The|Its|It|No|A|An) /.test(text) ? text.charAt(0).toLowerCase() + text.slice(1) : text

@@ -1,4 +1,4 @@
-// A password, passphrase or code that a machine waits for, asked for in its own block; Enter hands it in and goes on.
+// An inline prompt for a server's password, passphrase or one-time code.
 import { Button, Checkbox, PasswordInput, UnstyledButton } from '@mantine/core'
 import { useEffect, useRef, useState } from 'react'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -12,19 +12,19 @@ import { alike, answerOf, type SecretAsk } from './secretAsks.ts'
 import classes from '../Setup.module.css'
 
 const labels: Readonly<Record<SecretAsk['what'], string>> = {
-  password: 'Password of',
-  passphrase: 'Passphrase of the key for',
+  password: 'Password for',
+  passphrase: 'Key passphrase for',
   code: 'Answer for',
-  sudo: 'Password for sudo as',
+  sudo: 'sudo password for',
 }
 
 export interface SecretFormProps {
   readonly ask: SecretAsk
-  /** Of all machines, with this one. */
+  /** The prompts of all servers, including this one. */
   readonly asks: readonly SecretAsk[]
 }
 
-/** Of several that ask for the same, the first one has the field; each other one may have its own. */
+/** If several servers need the same kind of secret, only the first shows a field by default. */
 export function SecretForm({ ask, asks }: SecretFormProps) {
   const [isOwn, setOwn] = useState(false)
   const same = alike(asks, ask)
@@ -32,9 +32,9 @@ export function SecretForm({ ask, asks }: SecretFormProps) {
   if (isOwn) return <Field ask={ask} others={[ask]} />
   return (
     <p className={classes.line}>
-      <span className={typography.note}>Asks for the same, above.</span>
+      <span className={typography.note}>Uses the credentials entered above.</span>
       <UnstyledButton className={classes.link} onClick={() => setOwn(true)}>
-        Enter another one for {ask.of}
+        Enter different credentials for {ask.of}
       </UnstyledButton>
     </p>
   )
@@ -42,7 +42,7 @@ export function SecretForm({ ask, asks }: SecretFormProps) {
 
 interface FieldProps {
   readonly ask: SecretAsk
-  /** One answer may do for these, `ask` among them. */
+  /** The prompts that can share one answer, including `prompt`. */
   readonly others: readonly SecretAsk[]
 }
 
@@ -55,7 +55,7 @@ function Field({ ask, others }: FieldProps) {
     validate: (values) => validIf(values.secret !== '', values),
   })
   const field = useRef<HTMLInputElement>(null)
-  // Whoever is not busy elsewhere can type at once.
+  // Take focus unless the user is working in another control.
   useEffect(() => {
     const { activeElement } = document
     if (activeElement === document.body || activeElement?.tagName === 'H1')
@@ -80,7 +80,7 @@ function Field({ ask, others }: FieldProps) {
           {...form.text('secret')}
           error={form.isValid ? null : ask.refused}
           autoComplete="off"
-          visibilityToggleButtonProps={{ 'aria-label': 'Show it' }}
+          visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
           className={classes.secretField ?? ''}
         />
         <Button type="submit" variant="default" disabled={!form.isValid} loading={form.isPending}>
@@ -89,12 +89,14 @@ function Field({ ask, others }: FieldProps) {
       </div>
       {others.length > 1 && (
         <Checkbox
-          label={`Use it for all ${others.length} machines that ask`}
+          label={`Use for all ${others.length} servers that need it`}
           description={others.map((each) => names.get(each.machineId) ?? each.of).join(', ')}
           {...form.checkbox('isForAll')}
         />
       )}
-      {form.failure !== null && <ErrorNotice error={form.failure} title="It was not handed in." />}
+      {form.failure !== null && (
+        <ErrorNotice error={form.failure} title="The credentials could not be submitted." />
+      )}
     </form>
   )
 }

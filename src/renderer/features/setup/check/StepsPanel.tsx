@@ -1,4 +1,4 @@
-// What will happen, in order: the ticked repairs, then each step to the swarm, with its commands.
+// Previews the run: the selected fixes, then each setup step with its commands.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { formatList, formatPlural } from '../../../ui/format.ts'
@@ -9,19 +9,18 @@ import { useSetup } from '../setupContext.ts'
 import { isChosen } from './machineState.ts'
 import classes from '../Setup.module.css'
 
-/** Of a large swarm, the first ones tell it all. */
 const shown = 8
 
-/** Until the machines are known well enough for each step. */
+/** Shown until the servers have been checked and the real steps are known. */
 const inShort = {
   new: [
-    { title: 'The first manager starts the swarm', commands: [] },
-    { title: 'The others join it', commands: [] },
-    { title: 'The network between them is tested', commands: [] },
+    { title: 'Create the swarm on the first manager', commands: [] },
+    { title: 'Join the other servers', commands: [] },
+    { title: 'Test the network between all nodes', commands: [] },
   ],
   join: [
-    { title: 'The machines join the swarm', commands: [] },
-    { title: 'The network between all is tested', commands: [] },
+    { title: 'Join the servers to the swarm', commands: [] },
+    { title: 'Test the network between all nodes', commands: [] },
   ],
 }
 
@@ -35,8 +34,8 @@ export function StepsPanel() {
       ? []
       : [
           {
-            title: 'The ticked repairs run',
-            sentence: `${chosen.length} on ${on.length < 3 ? formatList(on) : formatPlural(on.length, 'machine')}${on.length > 1 ? ', side by side' : ''}`,
+            title: 'Apply the selected fixes',
+            sentence: `${chosen.length} on ${on.length < 3 ? formatList(on) : formatPlural(on.length, 'server')}${on.length > 1 ? ', in parallel' : ''}`,
             commands: [],
           },
         ]),
@@ -62,7 +61,7 @@ export function StepsPanel() {
               <Unfold commands={commands} of={title}>
                 <b>{title}</b>
               </Unfold>
-              {sentence !== '' && <p className={classes.why}>{sentence}</p>}
+              {sentence !== '' && <p className={classes.explanation}>{sentence}</p>}
             </div>
           </li>
         ))}

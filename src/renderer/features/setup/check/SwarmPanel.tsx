@@ -1,4 +1,4 @@
-// The swarm that comes of it: its name here, its managers, and how many of them may fail.
+// Shows the resulting swarm's name, managers and fault tolerance.
 import { TextInput } from '@mantine/core'
 import { useState } from 'react'
 import { connectionName } from '../../../../shared/model/connection.ts'
@@ -32,7 +32,7 @@ export function SwarmPanel() {
       name: inCell(names.get(id) ?? id),
       leader: id === founder,
       reachable: true,
-      note: setup.kind === 'join' ? 'joins' : 'follows',
+      note: setup.kind === 'join' ? 'joining' : 'follower',
     })),
   ]
   return (
@@ -45,7 +45,7 @@ export function SwarmPanel() {
             <StatusWord status={status} strong>
               {title}
             </StatusWord>
-            <p className={classes.why}>{sentence}</p>
+            <p className={classes.explanation}>{sentence}</p>
           </div>
         </div>
       </div>
@@ -53,10 +53,10 @@ export function SwarmPanel() {
   )
 }
 
-/** Of an address only the end tells machines apart. */
+/** Keeps only the last octet of an IP address, which is enough to tell servers apart. */
 const inCell = (name: string): string => (/^[\d.]+$/.test(name) ? name.replace(/^.*\./, '.') : name)
 
-/** Saved as it is typed, while it is right. */
+/** Saves every valid edit immediately. */
 function SwarmName() {
   const { setup, change } = useSetup()
   const { list } = useConnections()

@@ -1,8 +1,7 @@
-// The address pools of a swarm: what is typed, whether it can be, and how much room it gives. Pure.
+// Parses and validates a swarm's address pools, and calculates their capacity.
 import type { Setup } from '../../../../shared/model/setup.ts'
 import { formatCount } from '../../../ui/format.ts'
 
-/** What the engine takes where nothing is said. */
 export const enginePool = '10.0.0.0/8'
 
 export const poolsTyped = (typed: string): readonly string[] =>
@@ -25,13 +24,14 @@ function parsePool(text: string): Pool | null {
   return { text, from, to: from + size - 1, bits }
 }
 
-/** Why pools cannot be used together, or with subnets of that size. */
+/** Returns an error message, or null if the pools are valid. */
 export function poolProblem(typed: string, subnetSize: number): string | null {
   const pools: Pool[] = []
   for (const text of poolsTyped(typed)) {
     const pool = parsePool(text)
-    if (pool === null) return `${text} is no address range; one reads like ${enginePool}.`
-    if (pool.bits > subnetSize) return `${text} is smaller than one subnet of /${subnetSize}.`
+    if (pool === null)
+      return `${text} is not a valid address range. Use CIDR notation, such as ${enginePool}.`
+    if (pool.bits > subnetSize) return `${text} is smaller than a single /${subnetSize} subnet.`
     const other = pools.find((each) => pool.from <= each.to && each.from <= pool.to)
     if (other !== undefined) return `${text} and ${other.text} overlap.`
     pools.push(pool)
@@ -44,7 +44,7 @@ const poolsMeant = (typed: string): readonly Pool[] => {
   return (texts.length === 0 ? [enginePool] : texts).flatMap((each) => parsePool(each) ?? [])
 }
 
-/** As in `65,536 networks of 254 addresses each.` */
+/** For example, `Room for 65,536 networks of 254 addresses each.` */
 export function poolSentence(typed: string, subnetSize: number): string | null {
   if (poolProblem(typed, subnetSize) !== null || !(subnetSize >= 8 && subnetSize <= 29)) return null
   const pools = poolsMeant(typed)
@@ -53,17 +53,17 @@ export function poolSentence(typed: string, subnetSize: number): string | null {
   return `Room for ${formatCount(networks)} ${networks === 1 ? 'network' : 'networks'} of ${formatCount(addresses)} addresses each.`
 }
 
-/** Networks that are made soon: the engine cuts them from the beginning of the pool. */
+/** Docker allocates subnets from the start of the pool, so only the first ones are likely to be used. */
 const cutSoon = 256
 
-/** Each has room for 256 usual networks. */
+/** Each pool fits 256 networks of the default size. */
 const proposals = ['10.200.0.0/16', '172.28.0.0/16', '10.96.0.0/16', '192.168.0.0/16']
 
-/** A pool that covers no address of the machines; null where none of the usual ones does. */
+/** Returns a suggested pool that overlaps no server address, or null if there is none. */
 export const freePool = (setup: Setup, subnetSize: number): string | null =>
   proposals.find((each) => coveredAddresses(setup, each, subnetSize).length === 0) ?? null
 
-/** The machines' own addresses that overlay networks will soon cover, each with its machine's id. */
+/** Finds server addresses that fall within the first subnets of a pool. */
 export function coveredAddresses(
   setup: Setup,
   typed: string,

@@ -1,4 +1,4 @@
-// The advanced choices: what was typed, what it means, and what is wrong with it. Pure.
+// Converts between the Advanced form and the setup's choices.
 import {
   setupChoices,
   swarmOptions,
@@ -8,7 +8,7 @@ import {
 import { enginePool, poolProblem, poolsTyped } from './addressPools.ts'
 
 export interface AdvancedForm {
-  /** As typed, with commas or spaces between; empty: the engine's own. */
+  /** Separated by commas or spaces. Empty means Docker's default. */
   readonly pools: string
   readonly subnetSize: string
   readonly dataPathPort: string
@@ -29,7 +29,7 @@ export const formOf = ({ options, verifyImage }: SetupChoices): AdvancedForm => 
 type Read =
   { readonly choices: Pick<SetupChoices, 'options' | 'verifyImage'> } | { readonly errors: AdvancedErrors }
 
-/** The choices that the form describes, with what it does not hold kept; or the errors by field. */
+/** Options that the form does not include keep their current values. */
 export function readForm(form: AdvancedForm, kept: SetupChoices): Read {
   const options = swarmOptions.safeParse({
     ...kept.options,
@@ -52,7 +52,7 @@ export function readForm(form: AdvancedForm, kept: SetupChoices): Read {
 
 const figure = (text: string): number => (/^\d+$/.test(text.trim()) ? Number(text.trim()) : Number.NaN)
 
-/** What stands beside the folded panel. */
+/** The summary shown on the collapsed panel. */
 export function advancedWords({ options, verifyImage }: SetupChoices, kind: 'new' | 'join'): string {
   const test = verifyImage === null ? 'network not tested' : `network test with ${verifyImage}`
   if (kind === 'join') return test

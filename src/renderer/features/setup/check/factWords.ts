@@ -1,4 +1,3 @@
-// The facts of a machine in a few words. Pure.
 import type { MachineFacts } from '../../../../shared/model/setup.ts'
 import { formatBytes, formatPlural } from '../../../ui/format.ts'
 
@@ -19,14 +18,14 @@ const systems: Readonly<Record<string, string>> = {
   sles: 'SLES',
 }
 
-/** `Debian 12`; else what the system calls itself. */
+/** For example, `Debian 12`. Falls back to the name that the system reports. */
 export function systemWords({ os }: MachineFacts): string {
   const known = systems[os.id]
   if (known === undefined) return os.name === '' ? os.id : os.name
   return os.version === '' ? known : `${known} ${os.version}`
 }
 
-/** `4 cores, 8 GiB, 71 GiB free`; what could not be read is left out. */
+/** For example, `4 cores, 8 GiB, 71 GiB free`. Unknown values are omitted. */
 export const sizeWords = ({ cpus, memoryBytes, disk }: MachineFacts): string =>
   [
     cpus === null ? '' : formatPlural(cpus, 'core'),

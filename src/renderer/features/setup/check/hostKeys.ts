@@ -1,4 +1,4 @@
-// Keys that machines showed and nobody has compared yet. Pure.
+// Collects the host keys that the user has not verified yet.
 import type { Finding, Setup } from '../../../../shared/model/setup.ts'
 import { hostKeyOf, type HostKeyDetails } from '../../connections/hostKeyDetails.ts'
 import type { KeyToCompare } from '../../connections/KeysToCompare.tsx'
@@ -9,11 +9,10 @@ const unknownKeyOf = (findings: readonly Finding[]): HostKeyDetails | null => {
 }
 
 export interface UnknownKey extends KeyToCompare {
-  /** A jump host stands before several. */
+  /** Several servers can share a jump host's key. */
   readonly machineIds: readonly string[]
 }
 
-/** Each key once, with the machines behind it. */
 export function unknownKeys(
   { checks }: Pick<Setup, 'checks'>,
   names: ReadonlyMap<string, string>,
@@ -33,7 +32,7 @@ export function unknownKeys(
     return {
       key,
       machineIds,
-      of: machineIds.length > 1 ? `${key.host}, before ${machineIds.length} machines` : name,
+      of: machineIds.length > 1 ? `${key.host} (jump host for ${machineIds.length} servers)` : name,
     }
   })
 }

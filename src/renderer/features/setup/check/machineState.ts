@@ -1,13 +1,13 @@
-// What is said of one machine: what is well, what is repaired, and what only the user can settle. Pure.
+// Groups a server's findings into passed, fixed by the run, and left to the user.
 import type { Finding, MachineCheck, Repair, Setup } from '../../../../shared/model/setup.ts'
 
-/** Ticked by the user, else as proposed. */
+/** The user's selection overrides the default. */
 export const isChosen = ({ choices }: Setup, { id, chosen }: Repair): boolean => choices.repairs[id] ?? chosen
 
-/** How an accepted finding is written down. */
+/** The format of the entries in `choices.accepted`. */
 export const acceptKey = (machineId: string, about: Finding['about']): string => `${machineId}/${about}`
 
-/** A repair stands for this finding, on whichever machine it runs. */
+/** The repair may run on a different server than the one with the finding. */
 const repairsIt = (machineId: string, finding: Finding, repair: Repair): boolean =>
   (repair.machineId === machineId && repair.finding === finding.text) ||
   finding.remedies.some((each) => each.machineId === repair.machineId && each.label === repair.label)
@@ -15,11 +15,11 @@ const repairsIt = (machineId: string, finding: Finding, repair: Repair): boolean
 export interface MachineState {
   readonly check: MachineCheck | null
   readonly isLooking: boolean
-  /** Also those that let other machines reach it. */
+  /** Includes fixes that let other servers reach this one. */
   readonly repairs: readonly Repair[]
-  /** Neither well nor repaired here: the user settles it, or knows of it. */
+  /** Problems that the run does not fix. */
   readonly open: readonly Finding[]
-  /** Ways to others that are repaired at their other end. */
+  /** Connectivity problems that are fixed on the other server. */
   readonly repairedThere: readonly Finding[]
   readonly fine: readonly Finding[]
 }
@@ -45,7 +45,7 @@ export function machineState(setup: Setup, id: string): MachineState {
   }
 }
 
-/** `Logged in as anna; Docker 29.1.3 runs`: what one wants to know first. Empty until it was read. */
+/** For example, `Logged in as anna; Docker 29.1.3 is running`. Empty until the server is checked. */
 export function fineWords({ fine }: MachineState): string {
   const of = (about: Finding['about']) => fine.find((each) => each.about === about)?.text ?? ''
   return [of('ssh'), of('docker')].filter((each) => each !== '').join('; ')

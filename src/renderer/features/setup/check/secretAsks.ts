@@ -1,4 +1,4 @@
-// Which password, passphrase or code a machine waits for, and how the answer is given. Pure.
+// Determines which password, passphrase or code a server needs, and how to submit it.
 import { z } from 'zod'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { sudoHop, type SshAuth } from '../../../../shared/model/connection.ts'
@@ -13,24 +13,23 @@ import { hopOf } from '../../connections/hostKeyDetails.ts'
 export interface SecretAsk {
   readonly machineId: string
   readonly what: 'password' | 'passphrase' | 'code' | 'sudo'
-  /** 0 is the machine itself, 1… its jump hosts, -1 sudo there. */
+  /** 0 is the server, 1 and up are its jump hosts, and -1 is sudo. */
   readonly hop: number
-  /** As in `anna@10.40.0.11`. */
+  /** For example, `anna@10.40.0.11`. */
   readonly of: string
-  /** What was given before is wrong, in a sentence; null: nothing was given. */
+  /** The error message if the previous answer was rejected. */
   readonly refused: string | null
-  /** What the machine asks, in its own words; empty for a password. */
+  /** The server's own prompt text. Empty for a password. */
   readonly question: string
-  /** The machine logs in another way now: with the answer, it uses a password from then on. */
+  /** True if answering switches the server to password authentication. */
   readonly changesLogin: boolean
 }
 
 const accepted = z.object({ accepts: z.array(z.string()) })
 const sudo = z.object({ sudo: z.enum(['missing', 'refused']) })
-/** What was given for it before was refused. */
 const isWrong = ({ details }: AppErrorData): boolean => details?.['wrong'] === true
 
-/** Null where no answer would help. */
+/** Returns null if no secret would help. */
 export function secretAsk(setup: Setup, machine: SetupMachine): SecretAsk | null {
   const errors = (setup.checks.find((each) => each.machineId === machine.id)?.findings ?? []).flatMap(
     ({ error }) => (error === null ? [] : [error]),
@@ -68,12 +67,12 @@ function askOf(choices: SetupChoices, machine: SetupMachine, error: AppErrorData
             refused: isWrong(error) ? `${asked.of} did not accept the answer.` : null,
           }
     case 'ssh.passphraseNeeded':
-      return { ...asked, what: 'passphrase', refused: isWrong(error) ? 'It does not open the key.' : null }
+      return { ...asked, what: 'passphrase', refused: isWrong(error) ? 'The passphrase is incorrect.' : null }
     case 'ssh.authFailed': {
       if (auth?.kind === 'password')
         return { ...asked, what: 'password', refused: `${asked.of} did not accept the password.` }
       const takes = accepted.safeParse(error.details).data?.accepts ?? []
-      // A wrong answer after a key that was accepted: the next try asks anew.
+      // The key was accepted but the answer was wrong. The next attempt prompts again.
       if (auth?.kind === 'interactive' || (auth?.kind !== 'auto' && takes.join() === 'keyboard-interactive'))
         return null
       return takes.includes('password') || takes.includes('keyboard-interactive')
@@ -107,26 +106,25 @@ function base(choices: SetupChoices, machine: SetupMachine, hop: number) {
   return {
     machineId: machine.id,
     hop,
-    of: target === undefined ? 'this machine' : `${target.user}@${target.host}`,
+    of: target === undefined ? 'this computer' : `${target.user}@${target.host}`,
   }
 }
 
-/** All that ask for the same, so that one answer may do for them; a code holds for one login. */
+/** Finds the prompts that can share one answer. A one-time code is valid for only one login. */
 export const alike = (asks: readonly SecretAsk[], ask: SecretAsk): readonly SecretAsk[] =>
   ask.what === 'code' ? [ask] : asks.filter((each) => each.what === ask.what)
 
 export interface Answer {
-  /** Logins that become one with a password; it goes with them, and never comes back. */
+  /** Logins that switch to a password. The password is sent with them and is never returned. */
   readonly choices: Partial<SetupChoices> | null
-  /** By machine; null stands for all that share their login. */
+  /** A null `machineId` means the shared login. */
   readonly secrets: readonly { readonly machineId: string | null; readonly hop: number }[]
 }
 
-/** How one answer is handed in for all of `asks`. */
 export function answerOf(choices: SetupChoices, asks: readonly SecretAsk[], secret: string): Answer {
   const ids = new Set(asks.map((each) => each.machineId))
   const sharing = choices.machines.filter(({ way }) => way.kind === 'shared')
-  // A password that works elsewhere is left alone: only where all that share the login ask, it is the login's own.
+  // Change the shared password only if every server that uses it is prompting, since it may work for the others.
   const isShared = sharing.length > 1 && sharing.every(({ id }) => ids.has(id))
   const changed = asks.filter((each) => each.changesLogin)
   const secrets = asks.flatMap((ask) => {

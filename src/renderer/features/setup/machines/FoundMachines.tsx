@@ -1,4 +1,4 @@
-// Machines that this computer knows: Hosts of ~/.ssh/config, docker contexts over SSH, its own engine. A tick takes one in.
+// Suggests servers from ~/.ssh/config, SSH Docker contexts and the local Docker socket.
 import { Checkbox, TextInput } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -16,7 +16,7 @@ import { useSetup } from '../setupContext.ts'
 import { addPlaces, wayToPlace, withoutMachine } from './addMachines.ts'
 import classes from '../Setup.module.css'
 
-/** More than these are searched rather than read. */
+/** Longer lists get a filter field. */
 const readable = 8
 
 export function FoundMachines() {
@@ -31,8 +31,8 @@ export function FoundMachines() {
     return way === null ? undefined : taken.get(machineKey({ id: 'found', way }, shared))
   }
   return (
-    <Panel title="Known on this computer" count={places.length === 0 ? undefined : places.length}>
-      {found.isPending && <LoadingRows label="Looking for ssh hosts and engines" />}
+    <Panel title="Found on this computer" count={places.length === 0 ? undefined : places.length}>
+      {found.isPending && <LoadingRows label="Looking for SSH hosts and Docker contexts" />}
       {found.isError && (
         <ErrorNotice
           error={errorData(found.error)}
@@ -41,20 +41,20 @@ export function FoundMachines() {
         />
       )}
       {found.isSuccess && places.length === 0 && (
-        <p className={classes.why}>
-          No Host in ~/.ssh/config, no docker context over SSH and no engine was found here.
+        <p className={classes.explanation}>
+          No hosts in ~/.ssh/config, SSH Docker contexts or local Docker installation were found.
         </p>
       )}
       {places.length > readable && (
         <TextInput
-          aria-label="Filter known machines"
+          aria-label="Filter servers"
           placeholder="Filter"
           leftSection={<IconSearch size={14} stroke={1.6} aria-hidden />}
           value={typed}
           onChange={(event) => setTyped(event.currentTarget.value)}
         />
       )}
-      <div className={classes.places}>
+      <div className={classes.discovered}>
         {foundGroups(places, typed).map((group) => (
           <section key={group.source}>
             <h3>{group.title}</h3>

@@ -1,4 +1,4 @@
-// The login of one machine: as all share it, or one of its own.
+// Edits one server's login, or switches it back to the shared login.
 import { Button, Modal } from '@mantine/core'
 import type { ConnectionDraft } from '../../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupMachine } from '../../../../shared/model/setup.ts'
@@ -30,10 +30,10 @@ export function LoginDialog({ machine, onClose }: LoginDialogProps) {
     if (own.kind !== 'ssh') return
     const place = machineKey({ id: machine.id, way: { kind: 'own', endpoint: own } }, shared)
     if (machines.some((each) => each.id !== machine.id && machineKey(each, shared) === place)) {
-      form.setErrors({ 'target.host': 'That machine is in the list already.' })
+      form.setErrors({ 'target.host': 'That server is already in the list.' })
       return
     }
-    // Passwords go with the change, and never come back.
+    // Passwords are sent with the change and are never returned.
     change(({ choices }) => withOwnLogin(choices, machine.id, own))
     // The fields of this error are those of the whole setup, so it is shown as a notice.
     await saved().then(onClose, (error: unknown) => form.setFailure(errorData(error)))
@@ -43,7 +43,7 @@ export function LoginDialog({ machine, onClose }: LoginDialogProps) {
     onClose()
   }
   return (
-    <Modal opened onClose={onClose} title={`Login of ${name}`} size={560} withCloseButton={false}>
+    <Modal opened onClose={onClose} title={`Login for ${name}`} size={560} withCloseButton={false}>
       <DialogForm
         form={form}
         onSubmit={save}

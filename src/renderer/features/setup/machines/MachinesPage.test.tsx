@@ -1,4 +1,3 @@
-// The first page: what is typed counts without being added, and what cannot be read is told by its line.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
@@ -16,31 +15,31 @@ const hosts = (page: DrawnSetup) =>
       way.kind === 'own' ? way.endpoint.host : way.kind === 'shared' ? way.host : way.socket,
     )
 
-it('takes in what is typed, each with the login that ssh would use, and checks it', async () => {
+it('adds the typed servers with the user that ssh would use, then opens the check page', async () => {
   const page = drawSetup(draft(), '', {
     ...answers,
     'connections.configuredUsers': () => ({ nas: 'admin' }),
   })
   const field = await screen.findByRole('textbox', { name: 'Addresses' })
   expect(field).toHaveFocus()
-  expect(screen.getByRole('button', { name: 'Check machines' })).toHaveAttribute('aria-disabled', 'true')
+  expect(screen.getByRole('button', { name: 'Check servers' })).toHaveAttribute('aria-disabled', 'true')
   await userEvent.type(field, '10.40.0.11{Enter}ssh -p 2222 root@fra-2{Enter}nas')
-  await userEvent.click(screen.getByRole('button', { name: 'Check 3 machines' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Check 3 servers' }))
   await waitFor(() => expect(page.path()).toBe('/setup/s1/check'))
   expect(hosts(page)).toEqual(['10.40.0.11', 'fra-2', 'nas'])
   expect(page.kept().choices.machines[2]?.way).toMatchObject({ endpoint: { user: 'admin' } })
 })
 
-it('names each line that it cannot read, takes none of them, and keeps what was typed', async () => {
+it('reports invalid lines, adds no servers and keeps the input', async () => {
   const page = drawSetup(draft(), 'machines', answers)
   const field = await screen.findByRole('textbox', { name: 'Addresses' })
   await userEvent.type(field, 'fra-1{Enter}fra 2{Control>}{Enter}{/Control}')
-  expect(await screen.findByRole('alert')).toHaveTextContent('Line 2 fra 2: Write one machine a line')
+  expect(await screen.findByRole('alert')).toHaveTextContent('Line 2 fra 2: Enter one server per line')
   expect(hosts(page)).toEqual([])
   expect(localStorage.getItem('swarmdeck.setup.s1.typed')).toBe('fra-1\nfra 2')
 })
 
-it('takes in what this computer knows with a tick, and out again', async () => {
+it('adds and removes a discovered host with its checkbox', async () => {
   const endpoint = {
     kind: 'ssh',
     host: 'ams-1',
@@ -59,27 +58,27 @@ it('takes in what this computer knows with a tick, and out again', async () => {
   const box = await screen.findByRole('checkbox', { name: 'ams-1' })
   await userEvent.click(box)
   await waitFor(() => expect(hosts(page)).toEqual(['ams-1']))
-  expect(screen.getByRole('button', { name: 'Check 1 machine' })).toBeEnabled()
+  expect(screen.getByRole('button', { name: 'Check 1 server' })).toBeEnabled()
   await userEvent.click(box)
   await waitFor(() => expect(hosts(page)).toEqual([]))
 })
 
-it('gives one machine a login of its own, and takes one out', async () => {
+it('sets a custom login for one server and removes another', async () => {
   const page = drawSetup(checked(2), 'machines', answers)
-  await userEvent.click(await screen.findByRole('button', { name: 'Login of fra-1' }))
-  const dialog = within(await screen.findByRole('dialog', { name: 'Login of fra-1' }))
+  await userEvent.click(await screen.findByRole('button', { name: 'Login for fra-1' }))
+  const dialog = within(await screen.findByRole('dialog', { name: 'Login for fra-1' }))
   await userEvent.clear(dialog.getByLabelText('Login'))
   await userEvent.type(dialog.getByLabelText('Login'), 'root')
   await userEvent.click(dialog.getByRole('button', { name: 'Save login' }))
   await waitFor(() =>
     expect(page.kept().choices.machines[0]?.way).toMatchObject({ endpoint: { user: 'root' } }),
   )
-  await userEvent.click(screen.getByRole('button', { name: 'Take out fra-2' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Remove fra-2' }))
   await waitFor(() => expect(hosts(page)).toEqual(['10.40.0.11']))
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('the login of all is folded until it is needed; a password goes its own way', async () => {
+it('sends the shared password separately from the other settings', async () => {
   const page = drawSetup(draft(), 'machines', { ...answers, 'setup.provideSecret': () => undefined })
   await userEvent.click(await screen.findByRole('button', { name: /^Login deploy/ }))
   await userEvent.click(screen.getByRole('combobox', { name: 'Log in with' }))

@@ -1,4 +1,4 @@
-// The first page: which machines. Typed, pasted, or chosen from what this computer knows; one login for all, folded until needed.
+// The wizard's first page, where the user enters or selects servers and sets their shared login.
 import { ActionIcon, Button, Textarea, Tooltip } from '@mantine/core'
 import { IconArrowRight, IconTrash, IconUserCog } from '@tabler/icons-react'
 import { useState, type FormEvent, type KeyboardEvent } from 'react'
@@ -35,9 +35,9 @@ export function MachinesPage() {
   const isTwice = duplicates(machines, shared).size > 0
   const lacks =
     machines.length === 0 && typed.trim() === ''
-      ? 'Enter a machine to go on'
+      ? 'Enter a server to continue'
       : isTwice
-        ? 'Take out the machine that is in the list twice'
+        ? 'Remove the duplicate server'
         : null
   const type = (text: string) => {
     setTyped(text)
@@ -58,15 +58,15 @@ export function MachinesPage() {
   }
   return (
     <PageLayout
-      title={setup.kind === 'new' ? 'Which machines become the swarm?' : 'Which machines join the swarm?'}
-      sentence="Any Linux machine that you reach over SSH, with or without Docker. Nothing is changed before you see it."
+      title={setup.kind === 'new' ? 'Choose servers for the new swarm' : 'Choose servers to add to the swarm'}
+      sentence="Use any Linux server that you can reach over SSH, with or without Docker. You can review all changes before they are made."
       problem={
-        next.error !== null && <ErrorNotice error={next.error} title="The machines were not taken in." />
+        next.error !== null && <ErrorNotice error={next.error} title="The servers could not be added." />
       }
       footer={
         <>
-          <span className={classes.missing} role="status">
-            {lacks ?? 'Checking changes nothing on them'}
+          <span className={classes.footerStatus} role="status">
+            {lacks ?? 'The check makes no changes to the servers'}
           </span>
           <DisabledReason reason={lacks}>
             <Button
@@ -75,7 +75,7 @@ export function MachinesPage() {
               rightSection={<IconArrowRight size={15} stroke={1.8} aria-hidden />}
               onClick={goOn}
             >
-              {count === 0 ? 'Check machines' : `Check ${formatPlural(count, 'machine')}`}
+              {count === 0 ? 'Check servers' : `Check ${formatPlural(count, 'server')}`}
             </Button>
           </DisabledReason>
         </>
@@ -83,7 +83,7 @@ export function MachinesPage() {
     >
       <div className={classes.columns}>
         <div className={classes.column}>
-          <Panel title="Machines" count={machines.length === 0 ? undefined : machines.length}>
+          <Panel title="Servers" count={machines.length === 0 ? undefined : machines.length}>
             <form
               className={classes.fields}
               onSubmit={(event: FormEvent) => {
@@ -93,7 +93,7 @@ export function MachinesPage() {
             >
               <Textarea
                 label={machines.length === 0 ? 'Addresses' : 'More addresses'}
-                description="One per line: a host name or address, login@host:port, or a whole ssh command line. Ctrl+Enter goes on."
+                description="One per line: a hostname, IP address, user@host:port or full ssh command. Press Ctrl+Enter to continue."
                 placeholder={'10.40.0.11\n10.40.0.12\ndeploy@fra-3:2222'}
                 value={typed}
                 rows={Math.min(16, Math.max(4, typed.split('\n').length + 1))}
@@ -104,7 +104,7 @@ export function MachinesPage() {
                   goOn()
                 }}
                 error={refused.length > 0}
-                classNames={{ input: classes.area ?? '' }}
+                classNames={{ input: classes.textarea ?? '' }}
                 autoComplete="off"
                 spellCheck={false}
                 autoFocus
@@ -139,7 +139,7 @@ function MachineList() {
   const open = machines.find(({ id }) => id === openId)
   if (machines.length === 0) return null
   return (
-    <ul className={classes.list} aria-label="Machines">
+    <ul className={classes.list} aria-label="Servers">
       {machines.map((machine) => {
         const { id, way } = machine
         const name = names.get(id) ?? machineHost(machine)
@@ -147,22 +147,22 @@ function MachineList() {
           <li key={id}>
             <b>{name}</b>
             <span className={classes.login}>{machineLogin(machine, shared)}</span>
-            {twins.has(id) && <StatusWord status="bad">In the list twice</StatusWord>}
+            {twins.has(id) && <StatusWord status="bad">Duplicate</StatusWord>}
             {setup.inside.includes(id) ? (
               <StatusWord status="ok">In the swarm</StatusWord>
             ) : (
               <span className={classes.listActions}>
                 {way.kind !== 'local' && (
-                  <Tooltip label="Change its address or login">
-                    <ActionIcon size="xs" aria-label={`Login of ${name}`} onClick={() => setOpenId(id)}>
+                  <Tooltip label="Change address or login">
+                    <ActionIcon size="xs" aria-label={`Login for ${name}`} onClick={() => setOpenId(id)}>
                       <IconUserCog size={15} stroke={1.6} aria-hidden />
                     </ActionIcon>
                   </Tooltip>
                 )}
-                <Tooltip label="Take it out">
+                <Tooltip label="Remove">
                   <ActionIcon
                     size="xs"
-                    aria-label={`Take out ${name}`}
+                    aria-label={`Remove ${name}`}
                     onClick={() => change(({ choices }) => withoutMachine(choices, id))}
                   >
                     <IconTrash size={15} stroke={1.6} aria-hidden />

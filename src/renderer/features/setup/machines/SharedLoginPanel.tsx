@@ -1,4 +1,4 @@
-// The login that machines share: saved as it is typed; a password is handed in once and never shown again.
+// Edits the shared login and saves it as the user types. A password is submitted once and never shown again.
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { sharedLogin, type SharedLogin } from '../../../../shared/model/setup.ts'
@@ -26,7 +26,7 @@ export function SharedLoginPanel() {
   const { shared, machines } = setup.choices
   const [form, setForm] = useState<SharedLoginForm>(() => sharedForm(shared))
   const [errors, setErrors] = useState<FieldErrors>({})
-  // The first machines bring their login with them: it becomes the shared one without being typed here.
+  // Adding the first servers can change the shared user, so keep the field in sync.
   const [user, setUser] = useState(shared.user)
   if (user !== shared.user) {
     setUser(shared.user)
@@ -37,7 +37,7 @@ export function SharedLoginPanel() {
   const sharing = machines.filter((each) => each.way.kind === 'shared')
   const missing = sharing.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [form.login, ...form.jump]
-  // Whether a key has a passphrase shows only when it is used: none is said to be kept then.
+  // Whether a key needs a passphrase is unknown until it is used, so do not claim that one is saved.
   const isKnown =
     isKept || (sharing.length > 0 && missing === 0 && hops.some((hop) => hop.auth === 'password'))
   const hasSecret = hops.some((hop) => hop.auth === 'key' || hop.auth === 'password')
@@ -48,7 +48,7 @@ export function SharedLoginPanel() {
     setErrors('errors' in read ? read.errors : {})
     if ('shared' in read && JSON.stringify(read.shared) !== JSON.stringify(shared)) change(read)
   }
-  /** When the field of a secret is left, or Enter pressed. */
+  /** Called on blur and on Enter. */
   const handIn = () => {
     const secrets = typedSecrets(form)
     if (secrets.length === 0 || 'errors' in readShared(form, shared)) return
@@ -95,20 +95,20 @@ export function SharedLoginPanel() {
           <div role="status" className={typography.note}>
             {missing > 0 ? (
               <StatusWord status="warn">
-                The password of {formatPlural(missing, 'machine')} is missing
+                The password is missing for {formatPlural(missing, 'server')}
               </StatusWord>
             ) : (
               secretsKept(app.data?.secrets ?? null)
             )}
           </div>
         )}
-        {keep.error !== null && <ErrorNotice error={keep.error} title="The password was not kept." />}
+        {keep.error !== null && <ErrorNotice error={keep.error} title="The password could not be saved." />}
         <p className={typography.note}>
-          For all machines that name no other. It is root, or may use sudo: Docker’s installation and
-          firewalls need that.
+          Used for every server without its own login. Installing Docker and changing firewall rules requires
+          root or a user with sudo access.
         </p>
         <button type="submit" className={typography.visuallyHidden} tabIndex={-1}>
-          Keep the password
+          Save password
         </button>
       </form>
     </Folded>
@@ -120,20 +120,18 @@ const waysIn: Readonly<Record<SharedLogin['auth']['kind'], string>> = {
   agent: 'with your SSH agent',
   key: 'with a key file',
   password: 'with a password',
-  interactive: 'with answers to its questions',
+  interactive: 'with interactive prompts',
 }
 
 const through = ({ jump }: SharedLogin): string =>
   jump.length === 0 ? '' : ` through ${jump.map((hop) => hop.host).join(', ')}`
-
-// The fields of the login that machines share, as typed and as meant. Pure.
 
 interface SharedLoginForm {
   readonly login: HopForm
   readonly jump: readonly HopForm[]
 }
 
-/** Stands where an endpoint has its host: each machine has its own. */
+/** The endpoint form requires a host, but the shared login has none. */
 const anyHost = 'machine'
 
 function sharedForm(shared: SharedLogin): SharedLoginForm {
@@ -145,7 +143,7 @@ function sharedForm(shared: SharedLogin): SharedLoginForm {
   return { login: target, jump }
 }
 
-/** Without its secrets: they go another way. */
+/** Omits secrets, which are submitted separately. */
 function readShared(
   { login, jump }: SharedLoginForm,
   kept: SharedLogin,
@@ -164,13 +162,12 @@ function readShared(
   }
 }
 
-/** Those hops that can have a secret and have one typed: 0 is the machine itself. */
+/** Hop 0 is the server itself. */
 const typedSecrets = ({ login, jump }: SharedLoginForm) =>
   [login, ...jump].flatMap(({ secret, auth }, hop) =>
     secret !== '' && (auth === 'password' || auth === 'key') ? [{ hop, secret }] : [],
   )
 
-/** With the fields of secrets empty again. */
 const withoutTyped = ({ login, jump }: SharedLoginForm): SharedLoginForm => ({
   login: { ...login, secret: '' },
   jump: jump.map((hop) => ({ ...hop, secret: '' })),

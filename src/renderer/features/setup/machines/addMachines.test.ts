@@ -1,4 +1,3 @@
-// Machines are taken in once each, with the login that was written for them.
 import { describe, expect, it } from 'vitest'
 import type { SetupChoices } from '../../../../shared/model/setup.ts'
 import { checked, choosing, draft } from '../../../../testing/renderer/setupFixtures.ts'
@@ -16,8 +15,8 @@ const { choices: none } = draft()
 const ways = (choices: SetupChoices, text: string) =>
   addHosts(choices, parseHosts(text).hosts).added.map((each) => each.way)
 
-describe('machines that were written', () => {
-  it('share the login where nothing else was written', () => {
+describe('typed servers', () => {
+  it('use the shared login by default', () => {
     expect(ways(none, 'fra-1\nfra-2:2222\ndeploy@fra-3')).toEqual([
       { kind: 'shared', host: 'fra-1' },
       { kind: 'shared', host: 'fra-2', port: 2222 },
@@ -25,14 +24,14 @@ describe('machines that were written', () => {
     ])
   })
 
-  it('make their login the shared one where they are the first and agree', () => {
+  it('set the shared user if they are added first and all specify the same user', () => {
     const { choices, added } = addHosts(none, parseHosts('root@fra-1, root@fra-2').hosts)
     expect(choices.shared.user).toBe('root')
     expect(added.map((each) => each.way.kind)).toEqual(['shared', 'shared'])
     expect(addHosts(checked(5).choices, parseHosts('root@ams-1').hosts).choices.shared.user).toBe('deploy')
   })
 
-  it('have a login of their own where one was written', () => {
+  it('use their own login if one is specified', () => {
     expect(ways(checked(5).choices, 'ssh -i ~/.ssh/ams -J ops@bastion:2200 root@ams-1')).toEqual([
       {
         kind: 'own',
@@ -49,7 +48,7 @@ describe('machines that were written', () => {
     ])
   })
 
-  it('have the login that ~/.ssh/config names where none was written, and so do their jump hosts', () => {
+  it('default to the user from ~/.ssh/config, as do their jump hosts', () => {
     const { hosts } = parseHosts('pi\nroot@nas\nssh -J bastion,gate root@fra-1\nfra-2')
     const users = { pi: 'pi', nas: 'admin', bastion: 'ops' }
     const { added } = addHosts(checked(5).choices, withConfiguredUsers(hosts, users))
@@ -70,7 +69,7 @@ describe('machines that were written', () => {
     ])
   })
 
-  it('are taken once, whatever login leads there', () => {
+  it('are added only once, regardless of the user', () => {
     const { added, twins } = addHosts(
       checked(5).choices,
       parseHosts('10.40.0.11\nroot@10.40.0.12\nFRA-9\nfra-9').hosts,
@@ -79,14 +78,14 @@ describe('machines that were written', () => {
     expect(twins).toEqual(['10.40.0.11', '10.40.0.12', 'fra-9'])
   })
 
-  it('never get an id twice', () => {
+  it('get unique IDs', () => {
     const { added } = addHosts(none, parseHosts('a\nb\nc').hosts)
     expect(new Set(added.map((each) => each.id)).size).toBe(3)
   })
 })
 
-describe('places found on this computer', () => {
-  it('keep their own way; those without a shell are left out', () => {
+describe('discovered hosts', () => {
+  it('keep their connection settings, and are skipped without shell access', () => {
     const place = { name: 'x', address: 'x', savedAs: null }
     const { added } = addPlaces(none, [
       { ...place, source: 'local', endpoint: { kind: 'local', socket: '/run/docker.sock' } },
@@ -113,8 +112,8 @@ describe('places found on this computer', () => {
   })
 })
 
-describe('changing a machine', () => {
-  it('takes it out with all that was chosen for it', () => {
+describe('changing a server', () => {
+  it('removes it with its plan and accepted findings', () => {
     const chosen = choosing(checked(5), {
       plans: { m1: { role: 'manager', advertise: null } },
       accepted: ['m1/reachability', 'm10/reachability'],
@@ -126,7 +125,7 @@ describe('changing a machine', () => {
     })
   })
 
-  it('gives it a login of its own and back', () => {
+  it('switches between a custom login and the shared login', () => {
     const { choices } = checked(5)
     const own = withOwnLogin(choices, 'm2', {
       kind: 'ssh',

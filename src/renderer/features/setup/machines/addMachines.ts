@@ -1,4 +1,4 @@
-// Machines taken into a set-up: as they were written or found, each place once. Pure but for fresh ids.
+// Adds typed or discovered servers to a setup's choices, and skips duplicates.
 import type { Endpoint, FoundPlace, SshEndpoint } from '../../../../shared/model/connection.ts'
 import type { SetupChoices, SetupMachine, SharedLogin } from '../../../../shared/model/setup.ts'
 import { machineHost, machineKey } from '../machineNames.ts'
@@ -7,11 +7,11 @@ import type { ParsedHop, ParsedHost } from '../parseHosts.ts'
 export interface Added {
   readonly choices: Pick<SetupChoices, 'machines' | 'shared'>
   readonly added: readonly SetupMachine[]
-  /** Hosts that were left out because they are in the list already. */
+  /** Hosts that were skipped because they are already in the list. */
   readonly twins: readonly string[]
 }
 
-/** An id that no other machine had, also none that was taken out: what was found of that one is not this one's. */
+/** IDs are random, so that a new server never inherits the check results of a removed one. */
 const newId = (): string =>
   `m${Array.from(crypto.getRandomValues(new Uint8Array(5)), (each) => each.toString(16).padStart(2, '0')).join('')}`
 
@@ -31,7 +31,7 @@ function add(choices: SetupChoices, shared: SharedLogin, ways: readonly Way[]): 
   return { choices: { machines: [...choices.machines, ...added], shared }, added, twins }
 }
 
-/** With the logins that ~/.ssh/config names, by host, where none was written: for jump hosts as well. */
+/** Fills in missing user names from ~/.ssh/config, including those of jump hosts. */
 export function withConfiguredUsers(
   hosts: readonly ParsedHost[],
   users: Readonly<Record<string, string>>,
@@ -45,8 +45,8 @@ export function withConfiguredUsers(
 }
 
 /**
- * Takes in what was written. A machine logs in as all do where nothing else was written of it; the first ones that are
- * all of one login make that the shared one.
+ * A server uses the shared login unless its line specifies another. If the first servers all specify the same
+ * user, that user becomes the shared one.
  */
 export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): Added {
   const logins = new Set(hosts.map((each) => each.user))
@@ -92,7 +92,7 @@ function wayOf(host: ParsedHost, shared: SharedLogin): Way {
   }
 }
 
-/** How a place found on this computer is reached as a machine; null where it has no shell. */
+/** Returns null if the endpoint has no shell access. */
 export function wayToPlace(endpoint: Endpoint): Way | null {
   if (endpoint.kind === 'ssh') return { kind: 'own', endpoint }
   return endpoint.kind === 'local' ? { kind: 'local', socket: endpoint.socket } : null
@@ -107,7 +107,7 @@ export const addPlaces = (choices: SetupChoices, places: readonly FoundPlace[]):
 
 type Machines = Pick<SetupChoices, 'machines' | 'plans' | 'accepted'>
 
-/** Taken out, with all that was chosen for it. */
+/** Also removes the server's plan and accepted findings. */
 export function withoutMachine({ machines, plans, accepted }: SetupChoices, id: string): Machines {
   return {
     machines: machines.filter((each) => each.id !== id),
@@ -125,7 +125,7 @@ const withWay = ({ machines }: SetupChoices, id: string, way: Way): Login => ({
 export const withOwnLogin = (choices: SetupChoices, id: string, endpoint: SshEndpoint): Login =>
   withWay(choices, id, { kind: 'own', endpoint })
 
-/** Back to the login that machines share; its host and port stay. */
+/** Keeps the server's host and port. */
 export function withSharedLogin(choices: SetupChoices, id: string): Login {
   const way = choices.machines.find((each) => each.id === id)?.way
   if (way?.kind !== 'own') return { machines: choices.machines }

@@ -1,11 +1,11 @@
-// Takes machines that were written into the set-up, each with the login that ssh would use for it.
+// Adds typed servers to the setup, each with the user that ssh would use.
 import { useCallback } from 'react'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import type { ParsedHost } from '../parseHosts.ts'
 import { useSetup } from '../setupContext.ts'
 import { addHosts, withConfiguredUsers } from './addMachines.ts'
 
-/** Throws why ~/.ssh/config could not be asked for; nothing is taken in then. */
+/** The returned function rejects and adds nothing if ~/.ssh/config cannot be read. */
 export function useTakeHosts(): (hosts: readonly ParsedHost[]) => Promise<void> {
   const { change } = useSetup()
   const client = useClient()

@@ -1,4 +1,4 @@
-// The button that sets it all up, and what can be done with a run: stop it, go on, take it back.
+// The buttons that start, stop, resume and undo a run.
 import { Button } from '@mantine/core'
 import { IconArrowLeft, IconPlayerStop } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
@@ -18,9 +18,9 @@ import classes from '../Setup.module.css'
 
 export interface Run {
   readonly busy: boolean
-  /** @param without machines that are given up */
+  /** @param without IDs of servers to skip */
   readonly begin: (without?: readonly string[]) => void
-  /** Why it was not begun, or why it stopped; null while all is well. */
+  /** Shows why the run failed to start or stopped. Returns null if there is no error. */
   readonly problem: (operation: Operation | null) => ReactNode
 }
 
@@ -34,11 +34,12 @@ export function useRun(): Run {
       void deed.run(async () => {
         await saved()
         await client.setup.run({ id: setup.id, ...(without.length === 0 ? {} : { without: [...without] }) })
-        // This one goes on with it: the tray need not ask for a decision any more.
+        // The new run replaces the stopped operation, so clear that one from the tray.
         if (setup.operationId !== null) await client.actions.clear({ operationIds: [setup.operationId] })
       }),
     problem: (operation) => {
-      if (deed.error !== null) return <ErrorNotice error={deed.error} title="It was not started." />
+      if (deed.error !== null)
+        return <ErrorNotice error={deed.error} title="The setup could not be started." />
       const error = setup.state === 'stopped' ? (operation?.error ?? null) : null
       return error === null ? null : <ErrorNotice error={error} />
     },
@@ -48,7 +49,7 @@ export function useRun(): Run {
 export interface RunFooterProps {
   readonly run: Run
   readonly operation: Operation | null
-  /** What the user is asked for in place; null: nothing. */
+  /** The input that the user must provide first, if any. */
   readonly waits: string | null
 }
 
@@ -60,7 +61,7 @@ export function RunFooter({ run, operation, waits }: RunFooterProps) {
   if (setup.state === 'running')
     return (
       <>
-        <span className={classes.missing} role="status">
+        <span className={classes.footerStatus} role="status">
           {operation?.detail}
         </span>
         {operation !== null && (
@@ -79,8 +80,8 @@ export function RunFooter({ run, operation, waits }: RunFooterProps) {
       </>
     )
   const isStopped = setup.state === 'stopped'
-  const reason = waits === null ? (setup.notReady?.message ?? null) : `${waits} to go on`
-  const count = formatPlural(setup.choices.machines.length, 'machine')
+  const reason = waits === null ? (setup.notReady?.message ?? null) : `${waits} to continue`
+  const count = formatPlural(setup.choices.machines.length, 'server')
   const isUndone = operation?.action.kind === 'swarm.removeMachines'
   const hasFailed = operation?.steps.some((each) => each.state === 'failed') === true
   const label = isStopped
@@ -88,7 +89,7 @@ export function RunFooter({ run, operation, waits }: RunFooterProps) {
       ? 'Set up again'
       : hasFailed
         ? 'Run again'
-        : 'Go on'
+        : 'Resume'
     : setup.kind === 'new'
       ? `Set up ${count}`
       : `Add ${count}`
@@ -101,11 +102,11 @@ export function RunFooter({ run, operation, waits }: RunFooterProps) {
         to={address.setup(setup.id, 'machines')}
         leftSection={<IconArrowLeft size={15} stroke={1.8} aria-hidden />}
       >
-        Machines
+        Servers
       </Button>
-      <span className={classes.missing} role="status">
+      <span className={classes.footerStatus} role="status">
         {reason ??
-          (isStopped ? 'Steps that are done are not repeated' : 'You can stop at any step and go on later')}
+          (isStopped ? 'Completed steps are not repeated' : 'You can stop at any step and resume later')}
       </span>
       {isStopped && (
         <Button size="md" variant="default" onClick={() => setAsksUndo(true)}>
@@ -130,16 +131,16 @@ function UndoDialog({ onClose }: { readonly onClose: () => void }) {
   return (
     <ConfirmDialog
       opened
-      title="Undo this set-up?"
-      intro="A machine that cannot be reached stays as it is, and is named."
+      title="Undo this setup?"
+      intro="Unreachable servers are left unchanged and reported."
       consequences={undoConsequences(setup, names)}
       typedName={isLost ? setup.choices.name : null}
-      confirm="Undo the set-up"
+      confirm="Undo setup"
       destructive
-      note="Your choices are kept, to run it again."
+      note="Your settings are kept, so you can run the setup again."
       busy={deed.busy}
       error={deed.error}
-      errorTitle="It was not started."
+      errorTitle="The undo could not be started."
       onConfirm={() =>
         void deed.run(() => client.setup.undo({ id: setup.id })).then((done) => done && onClose())
       }
@@ -153,7 +154,7 @@ function undoConsequences(
   names: ReadonlyMap<string, string>,
 ): readonly Consequence[] {
   const of = inside.map((id) => names.get(id) ?? id)
-  const who = of.length > 3 ? formatPlural(of.length, 'machine') : formatList(of)
+  const who = of.length > 3 ? formatPlural(of.length, 'server') : formatList(of)
   return [
     ...(of.length === 0
       ? []
@@ -161,21 +162,21 @@ function undoConsequences(
           {
             tone: 'warn' as const,
             text: `${who} ${of.length === 1 ? 'leaves' : 'leave'} the swarm.`,
-            detail: kind === 'join' ? 'Tasks there stop, and start again on other nodes.' : '',
+            detail: kind === 'join' ? 'Their tasks are rescheduled on other nodes.' : '',
           },
         ]),
     ...(kind === 'new' && of.length > 0
       ? [
           {
             tone: 'bad' as const,
-            text: 'The swarm ends.',
-            detail: 'Whatever was put into it is lost with it.',
+            text: 'The swarm is deleted.',
+            detail: 'Everything deployed to it is lost.',
           },
         ]
       : []),
     {
       tone: 'ok',
-      text: 'What was installed or opened on the machines stays.',
+      text: 'Installed software and opened ports remain.',
       detail: 'Docker, its packages and firewall rules are left as they are.',
     },
   ]

@@ -1,4 +1,4 @@
-// What the run says and what its commands print, the newest line in sight.
+// The run's log. It follows new output unless the user has scrolled up.
 import { useEffect, useRef } from 'react'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import { Panel } from '../../../ui/Panel.tsx'
@@ -17,12 +17,12 @@ export function RunLog({ operation: { log } }: { readonly operation: Operation }
         ref={output}
         className={classes.log}
         tabIndex={0}
-        aria-label="Output of the run"
+        aria-label="Setup output"
         onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
           isAtEnd.current = scrollHeight - scrollTop - clientHeight < 24
         }}
       >
-        {log.length === 0 ? 'Nothing was printed yet.' : log.map((each) => each.text).join('\n')}
+        {log.length === 0 ? 'No output yet.' : log.map((each) => each.text).join('\n')}
       </pre>
     </Panel>
   )

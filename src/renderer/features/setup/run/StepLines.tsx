@@ -1,4 +1,4 @@
-// Steps of the run, each as it stands: waiting, running, done or failed, with what it says.
+// Lists a run's steps with their status and progress messages.
 import type { OperationStep } from '../../../../shared/model/operation.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import type { StatusAndWord } from '../../../ui/status.ts'
@@ -9,18 +9,18 @@ const states: Readonly<Record<OperationStep['state'], StatusAndWord>> = {
   running: { status: 'busy', word: 'Running' },
   done: { status: 'ok', word: 'Done' },
   failed: { status: 'bad', word: 'Failed' },
-  skipped: { status: 'idle', word: 'Left out' },
+  skipped: { status: 'idle', word: 'Skipped' },
 }
 
 export interface StepLinesProps {
   readonly steps: readonly OperationStep[]
-  /** Whose they are. */
+  /** Names the list for screen readers. */
   readonly of: string
 }
 
 export function StepLines({ steps, of }: StepLinesProps) {
   return (
-    <ol className={classes.stepLines} aria-label={`Steps of ${of}`}>
+    <ol className={classes.stepLines} aria-label={`Steps for ${of}`}>
       {steps.map(({ title, state, detail }, index) => (
         <li
           key={`${title} ${index}`}

@@ -1,10 +1,10 @@
-// The steps of a run at the machines they are about: by their title, else by the machine that the title names. Pure.
+// Groups a run's steps by server. Matches them to the plan by title, then by a server name in the title.
 import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
 import type { Setup } from '../../../../shared/model/setup.ts'
 
 export interface PlacedSteps {
   readonly byMachine: ReadonlyMap<string, readonly OperationStep[]>
-  /** About the whole swarm. */
+  /** Steps that apply to the whole swarm. */
   readonly others: readonly OperationStep[]
 }
 
@@ -15,7 +15,7 @@ export function placeSteps(
 ): PlacedSteps {
   const byMachine = new Map<string, OperationStep[]>()
   const others: OperationStep[] = []
-  // Longer names first: `fra-10` is not `fra-1`.
+  // Try longer names first, so that `fra-10` is not mistaken for `fra-1`.
   const named = [...names].toSorted(([, a], [, b]) => b.length - a.length)
   for (const step of operation?.steps ?? []) {
     const planned = steps.find((each) => each.title === step.title)
@@ -31,7 +31,7 @@ export function placeSteps(
   return { byMachine, others }
 }
 
-/** Whether a sentence is about the machine of this name. */
+/** Matches the name only as a whole word. */
 export const mentions = (text: string, name: string): boolean => {
   const at = text.indexOf(name)
   return at >= 0 && !/[\w-]/.test(text[at - 1] ?? ' ') && !/[\w-]/.test(text[at + name.length] ?? ' ')

@@ -1,4 +1,4 @@
-// The addresses of several machines side by side: which of them is whose alone, and whether Swarm would take it.
+// Detects addresses that conflict with another server or with the swarm's address pool.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import type { AcrossScene } from '../probes.ts'
 import { blocking, warning, type Patient } from './finding.ts'
@@ -11,7 +11,6 @@ interface Named extends Patient {
   readonly facts: MachineFacts
 }
 
-/** Those of a machine's addresses that no other machine has as well. */
 export function usableAddresses(peer: Named, peers: readonly Named[]): MachineFacts['addresses'] {
   const taken = new Set(
     peers
@@ -21,10 +20,10 @@ export function usableAddresses(peer: Named, peers: readonly Named[]): MachineFa
   return peer.facts.addresses.filter(({ address }) => !taken.has(address))
 }
 
-/** Swarm cuts its networks from the pool in order: the first of them are ingress and what is made soon after. */
+/** Swarm allocates subnets in order, so ingress and the first user networks take the start of the pool. */
 const soonTaken = 16
 
-/** The first engine whose overlay networks run between IPv6 addresses (moby#46790). */
+/** The first Docker version that supports overlay networks over IPv6 (moby#46790). */
 const overlayOverIpv6 = '25.0'
 
 export function addressAcross(peer: Named, peers: readonly Named[], scene: AcrossScene): Finding {
@@ -39,35 +38,35 @@ export function addressAcross(peer: Named, peers: readonly Named[], scene: Acros
   if (!best)
     return blocking(
       'address',
-      `Its address ${first.address} is also ${twins.map((each) => each.name).join(' and ')}’s`,
-      'Two nodes cannot be told apart by one address: give each its own.',
+      `The address ${first.address} is also used by ${twins.map((each) => each.name).join(' and ')}`,
+      'Each node needs a unique address. Change it on one of the servers.',
     )
   const advertised = scene.addresses?.get(peer.machineId) ?? best.address
   const { version } = peer.facts.docker
   if (advertised.includes(':') && version !== null && versionBelow(version, overlayOverIpv6))
     return blocking(
       'address',
-      `The others would reach it at ${advertised}, and Docker ${version} has no overlay networks over IPv6`,
-      `They came with Docker ${overlayOverIpv6}. An IPv4 address that all machines share serves as well.`,
+      `The server would advertise ${advertised}, but Docker ${version} does not support overlay networks over IPv6`,
+      `Upgrade to Docker ${overlayOverIpv6} or later, or use an IPv4 network that all servers share.`,
       [dockersOwnPackages(peer)],
     )
   if (best.address !== first.address)
     return warning(
       'address',
-      `${first.address} is also ${twins.map((each) => each.name).join(' and ')}’s; ${best.address} on ${best.interface} is its alone`,
-      'Nodes must be reached at an address that only one of them has: advertise this one.',
+      `${first.address} is also used by ${twins.map((each) => each.name).join(' and ')}; ${best.address} on ${best.interface} is unique`,
+      'The other nodes need a unique address to reach this server. Advertise the unique one.',
     )
   const pool = scene.joins === null ? poolAround(best.address, scene) : null
   if (pool !== null)
     return warning(
       'address',
-      `${best.address} lies in ${pool}, where Swarm takes its first networks from`,
-      'Overlay networks would hide the machines behind the same addresses: choose another address pool for the swarm.',
+      `${best.address} is in ${pool}, the range that Swarm uses for its first networks`,
+      'Containers on overlay networks could not reach servers in that range. Choose a different address pool for the swarm.',
     )
   return own
 }
 
-/** The start of an address pool that holds an address; null where none does. */
+/** Returns the first subnets of a pool as a CIDR range if they contain the address, and otherwise null. */
 function poolAround(address: string, scene: AcrossScene): string | null {
   const value = numberOf(address)
   if (value === null) return null

@@ -1,4 +1,4 @@
-// Findings about room, memory, the kernel and the packet filter of one machine.
+// Findings about a server's disk space, memory, kernel and firewall.
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { preciseBytes } from '../../../../../shared/text/units.ts'
@@ -9,7 +9,7 @@ const gibibyte = 1024 ** 3
 const leastFree = 2 * gibibyte
 const wantedFree = 10 * gibibyte
 const wantedShare = 0.1
-/** Machines sold as 512 MiB show a little less of it. */
+/** Servers sold with 512 MiB report slightly less. */
 const wantedMemory = 450 * 1024 ** 2
 
 export function diskFinding(seen: Seen): Finding {
@@ -18,7 +18,7 @@ export function diskFinding(seen: Seen): Finding {
     return warning(
       'disk',
       'The free disk space could not be read',
-      'Images, containers and Swarm’s log need room.',
+      'Images, containers and Swarm’s Raft log need disk space.',
     )
   const { freeBytes, totalBytes } = disk
   const text = `${preciseBytes(freeBytes)} of ${preciseBytes(totalBytes)} free`
@@ -27,14 +27,14 @@ export function diskFinding(seen: Seen): Finding {
     return blocking(
       'disk',
       text,
-      'With less than 2 GiB images do not fit, and a full disk stops a manager.',
+      'At least 2 GiB is needed for images. A manager stops working if its disk is full.',
       remedies,
     )
   if (freeBytes < wantedFree || freeBytes < totalBytes * wantedShare)
     return warning(
       'disk',
       text,
-      'Images and volumes grow; 10 GiB and a tenth of the disk are a sound reserve.',
+      'Images and volumes grow over time. Keep at least 10 GiB and 10% of the disk free.',
       remedies,
     )
   return fine('disk', text)
@@ -43,50 +43,50 @@ export function diskFinding(seen: Seen): Finding {
 const pruneRemedy = (patient: Patient) =>
   byHand(patient, {
     id: 'disk.prune',
-    label: 'Remove what Docker does not use',
+    label: 'Remove unused Docker data',
     commands: ['docker system df', 'docker system prune --all'],
-    note: 'Deletes stopped containers, unused networks and every image that no container uses. It cannot be taken back.',
+    note: 'Deletes stopped containers, unused networks and every image that no container uses. This cannot be undone.',
   })
 
 export function memoryFinding({ reading }: Seen): Finding {
   const { memoryBytes, cpus } = reading.facts
   if (memoryBytes === null)
-    return warning('memory', 'The memory could not be read', 'A manager needs 512 MiB.')
+    return warning('memory', 'The memory size could not be read', 'A manager needs 512 MiB.')
   const text = `${preciseBytes(memoryBytes)} of memory${cpus === null ? '' : `, ${cpus} ${cpus === 1 ? 'CPU' : 'CPUs'}`}`
   if (memoryBytes < wantedMemory)
     return warning(
       'memory',
       text,
-      'A manager needs 512 MiB; let this machine be a worker with little to run.',
+      'A manager needs 512 MiB. Use this server as a worker for light workloads.',
     )
   return fine('memory', text)
 }
 
-/** One finding for what a swarm's networks and images need: the worst one speaks. */
+/** Reports only the most serious missing kernel module. */
 export function kernelFinding(seen: Seen): Finding {
   const { facts } = seen.reading
   const { modules, docker } = facts
   const patient = patientOf(seen)
-  const ipvsGone = 'ip_vs is missing: the routing mesh will not work here'
+  const ipvsGone = 'The ip_vs kernel module is missing, so the routing mesh will not work on this server'
   if (modules.vxlan === 'no')
     return blocking(
       'kernel',
-      'The kernel has no vxlan',
-      'Overlay networks are made of it.',
+      'The vxlan kernel module is missing',
+      'It is required for overlay networks, which connect containers across servers.',
       moreModules(patient, facts, 'vxlan'),
     )
   if (modules.overlay === 'no' && docker.storageDriver !== 'overlay2' && docker.storageDriver === null)
     return warning(
       'kernel',
       'The kernel has no overlay file system',
-      'Docker then copies whole images, which is slow and takes much room.',
+      'Without it, Docker makes full copies of images, which is slow and uses a lot of disk space.',
       moreModules(patient, facts, 'overlay'),
     )
   if (modules.ipvs === 'no')
     return warning(
       'kernel',
       ipvsGone,
-      'Published ports answer only in host mode, and services find each other only by DNS round robin (endpoint mode dnsrr).',
+      'Published ports work only in host mode, and service discovery works only with DNS round robin (endpoint mode dnsrr).',
       moreModules(patient, facts, 'ip_vs'),
     )
   const unsure = [
@@ -94,11 +94,11 @@ export function kernelFinding(seen: Seen): Finding {
     modules.overlay === 'unknown' ? 'overlay' : '',
     modules.ipvs === 'unknown' ? 'ip_vs' : '',
   ].filter((each) => each !== '')
-  if (unsure.length > 0) return fine('kernel', `Whether it has ${unsure.join(', ')} could not be told`)
-  return fine('kernel', 'overlay, vxlan and ip_vs are there')
+  if (unsure.length > 0) return fine('kernel', `Could not check for kernel modules: ${unsure.join(', ')}`)
+  return fine('kernel', 'The overlay, vxlan and ip_vs kernel modules are available')
 }
 
-/** Where the distribution keeps the modules that its small kernels leave out. */
+/** Some distributions ship these modules in a separate package. */
 function moreModules(patient: Patient, { os }: MachineFacts, module: string) {
   const family = familyOf(os)
   const install =
@@ -111,9 +111,9 @@ function moreModules(patient: Patient, { os }: MachineFacts, module: string) {
   return [
     asRoot(patient, {
       id: `kernel.${module}`,
-      label: `Install the kernel’s module ${module}`,
+      label: `Install the ${module} kernel module`,
       commands: [install, `modprobe ${module}`],
-      note: 'Adds modules to the kernel that runs. Take it back by removing the package.',
+      note: 'Installs extra modules for the running kernel. To undo this, remove the package.',
     }),
   ]
 }
@@ -122,16 +122,16 @@ export function firewallFinding({ reading }: Seen): Finding {
   const { firewall } = reading.facts
   switch (firewall) {
     case 'none':
-      return fine('firewall', 'No packet filter')
+      return fine('firewall', 'No firewall detected')
     case 'unknown':
-      return fine('firewall', 'Its rules cannot be seen without root')
+      return fine('firewall', 'Firewall rules cannot be read without root access')
     case 'ufw':
     case 'firewalld':
-      return fine('firewall', `${firewall} filters packets`)
+      return fine('firewall', `${firewall} is active`)
     case 'nft':
-      return fine('firewall', 'nftables rules filter packets')
+      return fine('firewall', 'nftables rules are active')
     case 'iptables':
-      return fine('firewall', 'iptables rules filter packets')
+      return fine('firewall', 'iptables rules are active')
     default:
       return assertNever(firewall)
   }

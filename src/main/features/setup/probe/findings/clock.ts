@@ -1,15 +1,17 @@
-// Findings about the clock, against this machine's or, where many agree, against theirs. Pure over the facts.
+// Compares a server's clock with this computer's, or with the time that most servers agree on.
 import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
 import { asRoot, blocking, fine, warning, type Patient } from './finding.ts'
 
-/** From here on the order of logs and events suffers. */
+/** A larger skew puts logs and events out of order. */
 export const clockWarningMs = 1000
-/** So far off, nothing keeps the clock. Swarm dates its certificates back one hour, so an hour behind refuses to join. */
+/**
+ * A larger skew suggests that the clock is not synchronized. Swarm backdates certificates by one hour, so a
+ * server that is an hour behind cannot join.
+ */
 export const clockBlockingMs = 30_000
 
-/** What the offset is measured against. */
 export interface Reference {
-  /** That clock minus ours, milliseconds; 0 is ours. */
+  /** The reference time minus this computer's time. */
   readonly offsetMs: number
   readonly of: 'here' | 'others'
 }
@@ -23,30 +25,34 @@ export function clockFinding(
 ): Finding {
   const { clockOffsetMs } = facts
   if (clockOffsetMs === null)
-    return warning('clock', 'The clock could not be read', 'Certificates, logs and events rest on it.')
+    return warning(
+      'clock',
+      'The clock could not be read',
+      'Certificates, logs and events depend on the correct time.',
+    )
   const off = clockOffsetMs - reference.offsetMs
   const others = reference.of === 'others'
   if (Math.abs(off) <= clockWarningMs)
     return fine(
       'clock',
       reference.of === 'here'
-        ? `The clock is right, to ${span(off)}`
-        : `The clock agrees with the others’, to ${span(off)}; it is the one here that differs`,
+        ? `The clock is accurate to ${span(off)}`
+        : `The clock is within ${span(off)} of the other servers, but this computer’s clock differs`,
     )
   const way = off > 0 ? (others ? 'ahead of the others' : 'ahead') : others ? 'behind the others' : 'behind'
   const text = `The clock is ${span(off)} ${way}`
   const remedies = [setClock(patient, off)]
   if (Math.abs(off) <= clockBlockingMs)
-    return warning('clock', text, 'Logs and events of several nodes appear in the wrong order.', remedies)
+    return warning('clock', text, 'Logs and events from different nodes will appear out of order.', remedies)
   return blocking(
     'clock',
     text,
-    'Nothing seems to keep it, so it drifts on: logs and events lose their order, and an hour behind, certificates count as not yet valid.',
+    'The clock does not seem to be synchronized and will keep drifting. Logs and events will be out of order, and certificates are rejected once it is an hour behind.',
     remedies,
   )
 }
 
-/** Relative, so that it is right whenever it runs; half a second is what whole seconds leave. */
+/** Adjusts by a relative amount, so the command stays correct if it runs later. Accurate to half a second. */
 function setClock(patient: Patient, offMs: number): Remedy {
   const seconds = Math.round(Math.abs(offMs) / 1000)
   return asRoot(patient, {
@@ -56,11 +62,11 @@ function setClock(patient: Patient, offMs: number): Remedy {
       `date -s "@$(($(date +%s) ${offMs > 0 ? '-' : '+'} ${seconds}))"`,
       'timedatectl set-ntp true || true',
     ],
-    note: 'systemd’s time service keeps it right from then on; on other systems install chrony. Timers there may fire early or late once.',
+    note: 'Also turns on systemd time synchronization. Without systemd, install chrony. Timers on the server may fire early or late once.',
   })
 }
 
-/** `380 ms`, `1.4 s`, `95 s`, `12 min`, `3 h`; without a sign. */
+/** Formats the absolute value: `380 ms`, `1.4 s`, `95 s`, `12 min`, `3 h`. */
 export function span(ms: number): string {
   const size = Math.abs(Math.round(ms))
   if (size < 1000) return `${size} ms`

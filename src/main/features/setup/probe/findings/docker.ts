@@ -1,4 +1,4 @@
-// Findings about Docker itself: there, running, new enough, usable by this login, and fit for a swarm.
+// Checks that Docker is installed, running, recent enough, accessible and able to join a swarm.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { engineIsApart } from '../machine/engineAnswer.ts'
 import { asRoot, blocking, byHand, fine, patientOf, warning, type Seen } from './finding.ts'
@@ -10,7 +10,7 @@ import { versionBelow } from './version.ts'
 export const versionText = ({ docker: { version, apiVersion } }: Pick<MachineFacts, 'docker'>): string =>
   `Docker ${version ?? ''}${apiVersion === null ? '' : `, API ${apiVersion}`}`
 
-/** The oldest engine whose API (1.41) this program speaks. */
+/** Swarmdeck needs API 1.41, which this version introduced. */
 const oldest = '20.10'
 
 export function dockerFindings(seen: Seen): Finding[] {
@@ -52,36 +52,43 @@ function dockerFinding(seen: Seen): Finding {
   if (reading.podman)
     return blocking(
       'docker',
-      'Podman stands in for Docker',
-      'Podman knows no Swarm: the machine needs Docker Engine.',
+      'Podman is installed instead of Docker',
+      'Podman does not support Swarm. The server needs Docker Engine.',
       docker.running ? [] : [installDocker(patient, reading.facts)],
     )
   if (!docker.installed)
     return blocking(
       'docker',
-      reading.engineLost ? 'The docker command is there, its engine is not' : 'Docker is not installed',
-      'Every node of a swarm runs Docker Engine.',
+      reading.engineLost
+        ? 'The Docker CLI is installed, but Docker Engine is not'
+        : 'Docker is not installed',
+      'Every swarm node needs Docker Engine.',
       [installDocker(patient, reading.facts)],
     )
   if (!docker.running)
-    return blocking('docker', 'Docker is installed, but does not run', 'A node is its engine.', [
-      asRoot(patient, {
-        id: 'docker.start',
-        label: 'Start Docker',
-        commands: [...dockerService(reading.facts, reading.snap).start],
-        note: 'Starts it now and at each start of the machine.',
-      }),
-    ])
+    return blocking(
+      'docker',
+      'Docker is installed but not running',
+      'Docker must be running to join a swarm.',
+      [
+        asRoot(patient, {
+          id: 'docker.start',
+          label: 'Start Docker',
+          commands: [...dockerService(reading.facts, reading.snap).start],
+          note: 'Starts Docker now and at every boot.',
+        }),
+      ],
+    )
   const apart = engineIsApart(engine)
   if (apart !== null)
     return blocking(
       'docker',
-      apart === 'rootless' ? 'The engine is a rootless one' : 'The engine is Docker Desktop’s',
-      'Its network is its own: other nodes cannot reach it, and overlay networks do not work.',
+      apart === 'rootless' ? 'Docker is running in rootless mode' : 'The server runs Docker Desktop',
+      'It uses an isolated network, so other nodes cannot reach it and overlay networks do not work.',
     )
   if (engine.kind === 'fails' && docker.permitted && engine.error.code !== 'docker.tooOld')
     return blocking('docker', engine.error.message.replace(/\.$/, ''), engine.error.hint, [], engine.error)
-  return fine('docker', docker.version === null ? 'Docker runs' : `Docker ${docker.version} runs`)
+  return fine('docker', docker.version === null ? 'Docker is running' : `Docker ${docker.version} is running`)
 }
 
 function versionFinding(seen: Seen): Finding {
@@ -91,14 +98,14 @@ function versionFinding(seen: Seen): Finding {
     return blocking(
       'dockerVersion',
       `Docker ${version} is older than ${oldest}`,
-      'Swarmdeck works with Engine 20.10 (API 1.41) and newer.',
+      'Swarmdeck requires Docker Engine 20.10 (API 1.41) or later.',
       [dockersOwnPackages(patientOf(seen))],
       engine.kind === 'fails' && engine.error.code === 'docker.tooOld' ? engine.error : null,
     )
   if (engine.kind === 'fails' && engine.error.code === 'docker.tooNew')
     return blocking(
       'dockerVersion',
-      `Docker ${version ?? ''} is newer than this Swarmdeck knows`,
+      `Docker ${version ?? ''} is too new for this version of Swarmdeck`,
       engine.error.hint,
       [],
       engine.error,
@@ -110,25 +117,25 @@ function accessFinding(seen: Seen): Finding {
   const { reading, engine } = seen
   const { facts } = reading
   const { login } = facts
-  if (facts.docker.permitted) return fine('dockerAccess', `${login} may use the engine`)
+  if (facts.docker.permitted) return fine('dockerAccess', `${login} has access to Docker`)
   const [joins, leaves] =
     facts.os.id === 'alpine'
       ? [`addgroup ${login} docker`, `delgroup ${login} docker`]
       : [`usermod -aG docker ${login}`, `gpasswd -d ${login} docker`]
   return blocking(
     'dockerAccess',
-    `${login} may not use the engine`,
+    `${login} does not have access to Docker`,
     reading.snap
-      ? 'Its socket belongs to root, and to the group docker only where that was there when the engine started; a snap makes none.'
-      : 'Its socket belongs to root and the group docker, and this login is neither.',
+      ? 'Only root can use the Docker socket, unless the docker group existed when Docker started. The snap package does not create that group.'
+      : 'Only root and members of the docker group can use the Docker socket.',
     [
       asRoot(patientOf(seen), {
         id: 'docker.group',
-        label: `Add ${login} to the group docker`,
+        label: `Add ${login} to the docker group`,
         commands: reading.snap
           ? ['groupadd -f --system docker', joins, 'snap disable docker', 'snap enable docker']
           : [joins],
-        note: `${reading.snap ? 'The engine restarts, and its containers with it. ' : ''}Whoever is in this group is as good as root there. It holds for new logins only. Take it back: ${leaves}.`,
+        note: `${reading.snap ? 'Docker and its containers restart. ' : ''}Members of this group effectively have root access. It takes effect at the next login. To undo this, run: ${leaves}.`,
       }),
     ],
     engine.kind === 'fails' ? engine.error : null,

@@ -1,5 +1,5 @@
-// How Docker gets onto a machine: from its distribution's own packages where they are recent, else by Docker's script. Only
-// Debian's were ever run from here; the others are as the handbooks say.
+// Installs Docker from the distribution's packages if they are recent enough, and otherwise with Docker's
+// install script. Only the Debian commands have been tested. The others follow each distribution's docs.
 import type { MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
 import { familyOf, type Family } from '../../../../core/hosts/osFamily.ts'
 import { asRoot, byHand, type Patient } from './finding.ts'
@@ -9,8 +9,8 @@ import { versionBelow } from './version.ts'
 const script = 'curl -fsSL https://get.docker.com | sh'
 
 /**
- * A machine that has just booted for the first time is mostly at updates of its own: apt waits for some of its locks only, so that
- * they are looked for in /proc/locks by the inodes of their files. An installation that was cut off is finished first.
+ * A new server often runs automatic updates on first boot. apt waits for only some of its locks, so this polls
+ * /proc/locks for the inodes of the lock files. It then finishes any interrupted installation.
  */
 const debian = [
   [
@@ -23,7 +23,7 @@ const debian = [
   'export DEBIAN_FRONTEND=noninteractive',
   'dpkg --configure -a',
   'apt-get update',
-  // Where the package counts as installed although its files are gone, they come back.
+  // --reinstall restores missing files if the package is still marked as installed.
   'apt-get -o DPkg::Lock::Timeout=300 install -y --reinstall docker.io',
 ]
 
@@ -40,10 +40,10 @@ const packages: Readonly<Record<Family, readonly string[]>> = {
   other: [script],
 }
 
-/** The first releases whose own packages are Engine 20.10 or newer. */
+/** The first releases that package Docker Engine 20.10 or later. */
 const firstRecent: Readonly<Record<string, string>> = { debian: '11', ubuntu: '18.04', alpine: '3.13' }
 
-/** The package, its service now and at each start, and the group for a login that is not root. */
+/** Installs the package, starts and enables the service, and adds a non-root user to the docker group. */
 export function installDocker(patient: Patient, facts: MachineFacts): Remedy {
   const { os, login, root } = facts
   const family = familyOf(os)
@@ -61,16 +61,17 @@ export function installDocker(patient: Patient, facts: MachineFacts): Remedy {
   }
   const name = os.name === '' ? 'this system' : os.name
   if (family === 'other' || isOld)
-    return byHand(patient, { ...remedy, note: `Whether Docker’s script works on ${name} is not known.` })
-  const from = packages[family].includes(script) ? 'Docker’s own repository' : `the packages of ${name}`
-  return asRoot(patient, { ...remedy, note: `From ${from}. Take it back by removing the package.` })
+    return byHand(patient, { ...remedy, note: `Docker’s install script may not work on ${name}.` })
+  const from = packages[family].includes(script)
+    ? 'Docker’s official repository'
+    : `the package repository of ${name}`
+  return asRoot(patient, { ...remedy, note: `Installs from ${from}. To undo this, remove the package.` })
 }
 
-/** For an engine that is too old where its distribution has no newer one. */
 export const dockersOwnPackages = (patient: Patient): Remedy =>
   byHand(patient, {
     id: 'docker.own',
-    label: 'Install a newer Docker',
+    label: 'Upgrade Docker',
     commands: [script],
-    note: 'Bring the system up to date first. Where it has nothing newer, this script installs Docker’s own packages; remove the distribution’s before. Containers stop meanwhile.',
+    note: 'Update the system first. If that does not upgrade Docker, remove the distribution’s packages and run this script to install the official ones. Containers stop during the upgrade.',
   })

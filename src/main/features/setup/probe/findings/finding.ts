@@ -1,13 +1,12 @@
-// How findings and remedies are written down.
+// Builders for findings and their remedies.
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { Finding, Remedy } from '../../../../../shared/model/setup.ts'
 import type { EngineAnswer } from '../machine/engineAnswer.ts'
 import type { Reading } from '../machine/reading.ts'
 
-/** Everything a machine's findings are made from. */
 export interface Seen {
   readonly machineId: string
-  /** `root@10.20.0.12` */
+  /** For example, `root@10.20.0.12`. */
   readonly address: string
   readonly reading: Reading
   readonly engine: EngineAnswer
@@ -24,7 +23,7 @@ export const fine = (about: About, text: string): Finding => ({
   error: null,
 })
 
-/** @param text one clause · @param reason why it matters, one sentence */
+/** `text` is a clause without a final period. `reason` is a sentence that explains why it matters. */
 export const warning = (
   about: About,
   text: string,
@@ -47,13 +46,13 @@ export const blocking = (
   error: error?.toData() ?? null,
 })
 
-/** What a remedy needs of the machine it is for. Its commands run there as root. */
+/** The server on which a remedy's commands run. */
 export interface Patient {
   readonly machineId: string
   readonly root: 'root' | 'sudo' | 'none'
 }
 
-/** A remedy that needs root: without it, its commands are a suggestion to whoever has it. */
+/** Without root access, the commands are only shown as a suggestion. */
 export const asRoot = (
   patient: Patient,
   remedy: Pick<Remedy, 'id' | 'label' | 'commands' | 'note' | 'destructive'>,
@@ -63,7 +62,7 @@ export const asRoot = (
   runnable: patient.root !== 'none',
 })
 
-/** A remedy that only a person can judge: its commands are never run from here. */
+/** A remedy that needs human judgment. Swarmdeck shows its commands but never runs them. */
 export const byHand = (
   patient: Patient,
   remedy: Pick<Remedy, 'id' | 'label' | 'commands' | 'note'>,

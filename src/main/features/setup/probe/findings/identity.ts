@@ -1,4 +1,4 @@
-// Whether a machine is one of its own, or a copy of another, or another one twice.
+// Detects cloned servers and servers that are listed twice.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { asRoot, blocking, fine, type Patient } from './finding.ts'
 import { dockerService } from './service.ts'
@@ -8,36 +8,36 @@ interface Known extends Patient {
   readonly facts: MachineFacts
 }
 
-/** Nothing where the engine gave no id. */
+/** Returns no finding if the engine ID is unknown. */
 export function identityFinding(peer: Known, others: readonly Known[]): Finding[] {
   const { engineId } = peer.facts.docker
   if (engineId === null) return []
   const twins = others.filter((each) => each.facts.docker.engineId === engineId)
   const [twin] = twins
-  if (!twin) return [fine('identity', 'Its engine has an id of its own')]
+  if (!twin) return [fine('identity', 'The Docker engine ID is unique')]
   if (sameMachine(peer.facts, twin.facts))
     return [
       blocking(
         'identity',
-        `This machine is in the list twice, also as ${twin.facts.addresses[0]?.address ?? twin.name}`,
-        'A machine is one node: take one of the two out of the list.',
+        `This server is in the list twice, also as ${twin.facts.addresses[0]?.address ?? twin.name}`,
+        'A server can join only once. Remove one of the two entries.',
       ),
     ]
-  // Copies have the same name too: then the address tells which.
+  // Clones often share a hostname too, so use the address to tell them apart.
   const names = twins
     .map((each) => (each.name === peer.name ? (each.facts.addresses[0]?.address ?? each.name) : each.name))
     .join(' and ')
   return [
     blocking(
       'identity',
-      `Its engine has the same id as ${names}’s`,
-      'They are copies of one machine, and tools that tell engines apart by their id mix them up.',
+      `The Docker engine ID is the same as on ${names}`,
+      'These servers are clones. Tools that identify Docker hosts by engine ID will confuse them.',
       [newIdentity(peer)],
     ),
   ]
 }
 
-/** The same name and all the same addresses: reached in two ways, or entered by two names. */
+/** An identical hostname and addresses mean one server that was entered under two names or routes. */
 function sameMachine(one: MachineFacts, other: MachineFacts): boolean {
   const addresses = (facts: MachineFacts): string =>
     facts.addresses
@@ -47,18 +47,21 @@ function sameMachine(one: MachineFacts, other: MachineFacts): boolean {
   return one.hostname === other.hostname && one.addresses.length > 0 && addresses(one) === addresses(other)
 }
 
-/** The id is in engine-id of the data root since Engine 23; before, it was that of key.json, which newer ones still heed. */
+/**
+ * Since Docker 23, the ID is stored in `engine-id` in the data root. Earlier versions derive it from key.json,
+ * which newer versions still read.
+ */
 function newIdentity(peer: Known) {
   const service = dockerService(peer.facts)
   return asRoot(peer, {
     id: 'identity.new',
-    label: 'Give the engine an id of its own',
+    label: 'Generate a new Docker engine ID',
     commands: [
       'data=$(docker info --format "{{.DockerRootDir}}")',
       ...service.stop,
       'rm -f "$data/engine-id" /etc/docker/key.json',
       ...service.start,
     ],
-    note: 'The engine restarts, and its containers with it. Copies often share /etc/machine-id and SSH host keys too; renew those by hand.',
+    note: 'Docker and its containers restart. Clones often share /etc/machine-id and SSH host keys too. Regenerate those manually.',
   })
 }

@@ -1,9 +1,8 @@
-// Findings about a machine's name and addresses. Pure over the facts, so that they serve one machine and many.
+// Findings about a server's hostname, addresses and MTU. Used by the per-server and cross-server checks.
 import { ingressCommands } from '../../../../../shared/network/ingressCommands.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { asRoot, blocking, byHand, fine, warning, type Patient } from './finding.ts'
 
-/** What a VXLAN packet carries besides the container's own. */
 const overhead = 50
 const usualMtu = 1500
 
@@ -15,14 +14,14 @@ export function hostnameFinding(
   if (/^(localhost(\..*)?|\(none\)|)$/i.test(hostname))
     return warning(
       'hostname',
-      hostname === '' ? 'It has no host name' : `Its host name is ${hostname}`,
-      'Nodes are told apart by their host names.',
+      hostname === '' ? 'The server has no hostname' : `The hostname is ${hostname}`,
+      'Each node needs a distinct hostname to identify it.',
       [renameRemedy(patient, facts, 'node')],
     )
-  return fine('hostname', `Its host name is ${hostname}`)
+  return fine('hostname', `The hostname is ${hostname}`)
 }
 
-/** Names it after the last part of its address, which no other machine here has. */
+/** Appends the last part of the server's address to make the hostname unique. */
 export function renameRemedy(
   patient: Patient,
   facts: Pick<MachineFacts, 'tools' | 'addresses'>,
@@ -33,11 +32,11 @@ export function renameRemedy(
   const lasting = facts.tools.includes('systemd') && facts.tools.includes('hostnamectl')
   return asRoot(patient, {
     id: 'hostname.set',
-    label: `Name it ${name}`,
+    label: `Set the hostname to ${name}`,
     commands: lasting
       ? [`hostnamectl set-hostname ${name}`]
       : [`hostname ${name}`, `echo ${name} > /etc/hostname`],
-    note: 'Programs there that know it by its old name, as in /etc/hosts or in monitoring, need the new one.',
+    note: 'Update anything that uses the old name, such as /etc/hosts or monitoring.',
   })
 }
 
@@ -46,26 +45,23 @@ export function addressFinding(facts: Pick<MachineFacts, 'addresses'>): Finding 
   if (!first)
     return blocking(
       'address',
-      'It has no address that others could reach',
-      'Nodes talk to each other directly; only addresses of containers and of the machine to itself were found.',
+      'The server has no address that other nodes can reach',
+      'Nodes connect to each other directly, but only loopback and container addresses were found.',
     )
   const also = others.length === 0 ? '' : `; also ${others.map((each) => each.address).join(', ')}`
   return fine('address', `${first.address} on ${first.interface}${also}`)
 }
 
 /**
- * Of the interface that has this address: the default route may lead over another one. Where the machine does not have it
- * itself, or none is known yet, that of its first address.
+ * Returns the MTU of the interface with the advertised address, which may not carry the default route. Falls
+ * back to the first interface if the address is unknown or not assigned to the server.
  */
 export const mtuAt = (
   { addresses }: Pick<MachineFacts, 'addresses'>,
   advertised: string | undefined,
 ): number | undefined => (addresses.find(({ address }) => address === advertised) ?? addresses[0])?.mtu
 
-/**
- * @param smallest the smallest MTU of the way between this machine and the others, where that is known
- * @param advertised where the others will reach it, where that is known
- */
+/** @param smallest the smallest MTU among all servers, if known */
 export function mtuFinding(
   patient: Patient,
   facts: Pick<MachineFacts, 'addresses'>,
@@ -77,22 +73,25 @@ export function mtuFinding(
   const least = Math.min(own, smallest ?? own)
   const differs = smallest !== null && smallest !== own
   if (least >= usualMtu)
-    return fine('mtu', differs ? `MTU ${own}; the smallest here is ${least}, which is enough` : `MTU ${own}`)
+    return fine(
+      'mtu',
+      differs ? `MTU ${own}; the smallest among the servers is ${least}, which is enough` : `MTU ${own}`,
+    )
   return warning(
     'mtu',
     own === least
-      ? `MTU ${own}: overlay networks have ${least - overhead} of it`
-      : `MTU ${own}, though the smallest here is ${least}: overlay networks have ${least - overhead} of it`,
-    `Docker takes 1500 for granted and ${overhead} bytes go to the overlay, so large packets get lost without an error unless networks are made for ${least}.`,
+      ? `MTU ${own}, which leaves ${least - overhead} for overlay networks`
+      : `MTU ${own}, but another server has ${least}, which leaves ${least - overhead} for overlay networks`,
+    `Docker assumes an MTU of 1500, and overlay networks use ${overhead} bytes of it. Large packets are silently dropped unless you create networks with MTU ${least}.`,
     [
       byHand(patient, {
         id: 'mtu.networks',
-        label: `Make overlay networks for MTU ${least}`,
+        label: `Create overlay networks with MTU ${least}`,
         commands: [
           `docker network create --driver overlay --opt com.docker.network.driver.mtu=${least} NAME`,
           ...ingressCommands(least),
         ],
-        note: `Once the swarm stands, on a manager, for each overlay network, and for ingress while no service publishes a port. The option names the MTU of the machines; containers then have ${least - overhead}.`,
+        note: `After the setup, run this on a manager for each overlay network. Recreate ingress, the network that routes published ports, while no service publishes a port. The option takes the servers’ MTU; containers get ${least - overhead}.`,
       }),
     ],
   )

@@ -1,15 +1,15 @@
-// How the engine's service is started, stopped and told to read its settings again, by each kind of init.
+// Commands that start, stop and reload the Docker service under each init system.
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 
 export interface ServiceWays {
   readonly start: readonly string[]
   readonly stop: readonly string[]
-  /** Reads /etc/docker/daemon.json again; containers go on. */
+  /** Reloads /etc/docker/daemon.json without stopping containers. */
   readonly reload: readonly string[]
 }
 
-/** The engine answers a moment after its service started, where the init does not wait for it. */
+/** Some init systems return before Docker is ready. */
 const untilItAnswers = `timeout 30 sh -c 'until docker info >/dev/null 2>&1; do sleep 1; done'`
 const hangUp = 'kill -HUP "$(pidof dockerd | cut -d" " -f1)"'
 
@@ -18,7 +18,7 @@ export type Init = 'systemd' | 'openrc' | 'other'
 export const initOf = ({ tools }: Pick<MachineFacts, 'tools'>): Init =>
   tools.includes('systemd') ? 'systemd' : tools.includes('openrc') ? 'openrc' : 'other'
 
-/** By the init that runs there; `service` is what nearly every other one understands. */
+/** Falls back to `service`, which almost every init system supports. */
 export function dockerService(facts: Pick<MachineFacts, 'tools'>, snap = false): ServiceWays {
   if (snap) return { start: ['snap start --enable docker'], stop: ['snap stop docker'], reload: [hangUp] }
   const init = initOf(facts)

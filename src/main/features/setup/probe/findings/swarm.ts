@@ -1,17 +1,17 @@
-// Whether a machine is in a swarm already, and in which. Pure over the facts, so that it serves one machine and many.
+// Checks whether a server is already in a swarm. Used by the per-server and cross-server checks.
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { asRoot, blocking, fine, type Patient } from './finding.ts'
 
 export interface SwarmScene {
-  /** The id of the swarm that machines are added to; null where a new one is made. */
+  /** Null if the setup creates a new swarm. */
   readonly joins: string | null
-  /** Node ids of that swarm: a worker may not know its swarm's id, but always its own. */
+  /** Node IDs of the target swarm. A worker may not know its swarm ID, but always knows its node ID. */
   readonly members?: ReadonlySet<string>
 }
 
-const itSays = ' It says: '
-/** What the engine said of its trouble, out of a finding made before. */
+const itSays = ' Docker reports: '
+/** Recovers Docker's error message from an earlier finding. */
 export const troubleIn = (finding: Finding | undefined): string => finding?.reason.split(itSays)[1] ?? ''
 
 export function swarmFinding(
@@ -31,49 +31,49 @@ export function swarmFinding(
   const said = trouble === '' ? '' : `${itSays}${trouble}`
   switch (swarm.state) {
     case 'inactive':
-      return fine('swarm', 'In no swarm')
+      return fine('swarm', 'Not in a swarm')
     case 'active':
-      if (here) return fine('swarm', `A ${role} of this swarm already`)
+      if (here) return fine('swarm', `Already a ${role} of this swarm`)
       return blocking(
         'swarm',
         `Already a ${role} of ${joins === null || swarm.clusterId === null ? which : `another swarm, ${swarm.clusterId.slice(0, 12)}`}`,
-        'A machine is in one swarm at a time.',
+        'A server can belong to only one swarm.',
         leave,
       )
     case 'locked':
       return blocking(
         'swarm',
         `A manager of ${here ? 'this swarm' : which}, which is locked`,
-        'Its engine waits for the unlock key since it started: unlock it there, or let it leave.',
+        'Docker has been waiting for the unlock key since it started. Unlock it on the server, or leave that swarm.',
         leave,
       )
     case 'error':
       return blocking(
         'swarm',
-        `In ${which}, and in trouble there`,
-        `Its engine cannot take part in its swarm.${said}`,
+        `In ${which}, but in an error state`,
+        `The server cannot participate in its swarm.${said}`,
         leave,
       )
     case 'pending':
       return blocking(
         'swarm',
-        `On its way into ${which}`,
-        `Its engine tries to join and has not managed to yet.${said}`,
+        `Still joining ${which}`,
+        `Docker is trying to join but has not succeeded yet.${said}`,
         leave,
       )
     case 'unknown':
       if (swarm.nodeId !== null && !here)
         return blocking(
           'swarm',
-          `Already a ${role} of ${which}, though its engine does not say so`,
-          'A machine is in one swarm at a time.',
+          `Already a ${role} of ${which}, according to its node certificate`,
+          'A server can belong to only one swarm.',
           leave,
         )
       return fine(
         'swarm',
         docker.running
-          ? 'Not known: the engine does not answer this login'
-          : 'Not known while Docker does not run',
+          ? 'Swarm membership is unknown because Docker is not responding to this user'
+          : 'Swarm membership is unknown because Docker is not running',
       )
     default:
       return assertNever(swarm.state)
@@ -89,9 +89,9 @@ const leaveRemedy = (
     id: 'swarm.leave',
     label: 'Leave that swarm',
     commands: ['docker swarm leave --force'],
-    note: `Its tasks of ${which} end here${swarm.manager ? ', and if it is that swarm’s only manager, that swarm is lost with its services, secrets and configs' : ''}. This cannot be undone, only joined anew.`,
+    note: `Tasks from ${which} stop on this server${swarm.manager ? '. If it is the only manager, that swarm is lost with its services, secrets and configs' : ''}. This cannot be undone; the server can only rejoin as a new node.`,
     destructive: true,
   })
-  // The group docker is enough for it.
+  // This needs only Docker access, not root.
   return { ...remedy, runnable: docker.running && (remedy.runnable || docker.permitted) }
 }

@@ -1,9 +1,7 @@
-// Engine versions, compared number by number.
-
 const numbers = (version: string): number[] =>
   version.split('.').map((part) => Number.parseInt(part, 10) || 0)
 
-/** Negative where `one` is older. */
+/** Returns a negative number if `one` is older. */
 export function compareVersions(one: string, other: string): number {
   const [left, right] = [numbers(one), numbers(other)]
   for (let i = 0; i < Math.max(left.length, right.length); i += 1) {
@@ -15,7 +13,7 @@ export function compareVersions(one: string, other: string): number {
 
 export const versionBelow = (version: string, least: string): boolean => compareVersions(version, least) < 0
 
-/** How many releases lie between two: 17.x, 18.x and 20.10 count as one each, from 23 on each major. */
+/** Numbers releases consecutively. Everything before 20.10 counts as 21, and 20.10 counts as 22. */
 export const majorOf = (version: string): number => {
   const [major = 0] = numbers(version)
   return major >= 23 ? major : major >= 20 ? 22 : 21

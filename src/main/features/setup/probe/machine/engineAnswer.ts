@@ -1,4 +1,4 @@
-// What the engine of a machine says of itself, and the reading with that in it. GET /version, GET /info.
+// Queries a server's Docker daemon (GET /version, GET /info) and merges the result into its facts.
 import { z } from 'zod'
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
@@ -41,22 +41,22 @@ const engineVersion = z.object({
 })
 type EngineVersion = z.infer<typeof engineVersion>
 
-/** @throws only the signal's reason */
+/** Throws only if the signal aborts. */
 export async function askEngine(host: Host, signal: AbortSignal): Promise<EngineAnswer> {
   try {
     const engine = await host.engine(signal)
     const [info, version] = await Promise.all([
-      askJson(engine, { path: '/info', about: 'the engine itself' }, signal),
-      askJson(engine, { path: '/version', about: 'the engine itself' }, signal),
+      askJson(engine, { path: '/info', about: 'Docker' }, signal),
+      askJson(engine, { path: '/version', about: 'Docker' }, signal),
     ])
     return { kind: 'answers', info: engineInfo.parse(info), version: engineVersion.parse(version) }
   } catch (error) {
     signal.throwIfAborted()
-    return { kind: 'fails', error: toAppError(error, `The engine on ${host.address}`) }
+    return { kind: 'fails', error: toAppError(error, `Docker on ${host.address}`) }
   }
 }
 
-/** The engine knows better than its files. */
+/** Values from the Docker API override those read from disk. */
 export function withEngine(reading: Reading, answer: EngineAnswer): Reading {
   const { facts } = reading
   if (answer.kind === 'fails') {
@@ -85,18 +85,18 @@ export function withEngine(reading: Reading, answer: EngineAnswer): Reading {
   }
 }
 
-/** Rootless engines and Docker Desktop's run in a network of their own, which no other machine reaches. */
+/** Rootless Docker and Docker Desktop use an isolated network that other servers cannot reach. */
 export function engineIsApart(answer: EngineAnswer): 'rootless' | 'desktop' | null {
   if (answer.kind === 'fails') return null
   if (answer.info.SecurityOptions?.includes('name=rootless') === true) return 'rootless'
   return answer.info.OperatingSystem === 'Docker Desktop' ? 'desktop' : null
 }
 
-/** What the engine says of a swarm that it cannot work with; empty where there is nothing to say. */
+/** Empty if Docker reports no error. */
 export const swarmTrouble = (answer: EngineAnswer): string =>
   answer.kind === 'answers' ? (answer.info.Swarm?.Error.trim() ?? '') : ''
 
-/** Only managers are told the swarm's id; what a worker's own certificate said stays. */
+/** Only managers report the swarm ID. For workers, keep the ID from the node certificate. */
 function swarmOf(info: EngineInfo, read: MachineFacts['swarm']): MachineFacts['swarm'] {
   const { Swarm: swarm } = info
   const state = swarm?.LocalNodeState ?? 'inactive'

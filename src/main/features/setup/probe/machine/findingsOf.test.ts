@@ -1,4 +1,3 @@
-// What is made of a machine's facts: one finding a topic, and remedies with the commands of that very system.
 import { describe, expect, it } from 'vitest'
 import { finding, type Finding } from '../../../../../shared/model/setup.ts'
 import type { Seen } from '../findings/finding.ts'
@@ -18,8 +17,8 @@ const rulesOf = (login: string): string[] => [
   'chmod 440 /etc/sudoers.d/swarmdeck',
 ]
 
-describe('the findings of a machine', () => {
-  it('are one a topic, and all well on a sound machine', () => {
+describe('server findings', () => {
+  it('reports one finding per topic, with a reason only for problems', () => {
     const seen = seenOn('debianSid', answering())
     const found = findingsOf(seen)
     expect(new Set(found.map(({ about }) => about)).size).toBe(found.length)
@@ -27,14 +26,18 @@ describe('the findings of a machine', () => {
     expect(found.every(({ severity, reason }) => (severity === 'fine') === (reason === ''))).toBe(true)
   })
 
-  it('stop at a system that is not Linux', () => {
+  it('stops checking if the system is not Linux', () => {
     const { reading, ...rest } = seenOn('debianSid')
     const found = findingsOf({ ...rest, reading: { ...reading, system: 'Darwin' } })
-    expect(found.at(-1)).toMatchObject({ about: 'system', severity: 'blocking', text: 'It runs Darwin' })
+    expect(found.at(-1)).toMatchObject({
+      about: 'system',
+      severity: 'blocking',
+      text: 'The server runs Darwin',
+    })
     expect(found.some(({ about }) => about === 'docker')).toBe(false)
   })
 
-  it('install Docker with the packages of the distribution, and start it as its init does', () => {
+  it('installs Docker from distribution packages and starts it with the init system', () => {
     const bare = commands(seenOn('debian12Bare'), 'docker')
     expect(bare.join('\n')).toContain('install -y --reinstall docker.io\nupdate-rc.d docker defaults')
     expect(commands(seenOn('ubuntu2404'), 'docker').slice(-3)).toEqual([
@@ -44,9 +47,9 @@ describe('the findings of a machine', () => {
     ])
   })
 
-  it('call Podman Podman, and leave to others what the login cannot do', () => {
+  it('detects Podman, and does not offer to run the fix without root access', () => {
     const found = of(seenOn('rocky9'), 'docker')
-    expect(found).toMatchObject({ severity: 'blocking', text: 'Podman stands in for Docker' })
+    expect(found).toMatchObject({ severity: 'blocking', text: 'Podman is installed instead of Docker' })
     expect(found.remedies[0]).toMatchObject({
       label: 'Install Docker',
       runnable: false,
@@ -58,9 +61,9 @@ describe('the findings of a machine', () => {
     })
   })
 
-  it('start an engine that is there and does not run', () => {
+  it('offers to start Docker if it is stopped', () => {
     const found = of(seenOn('leap156'), 'docker')
-    expect(found.text).toBe('Docker is installed, but does not run')
+    expect(found.text).toBe('Docker is installed but not running')
     expect(found.remedies[0]).toMatchObject({
       label: 'Start Docker',
       commands: ['systemctl enable --now docker'],
@@ -68,15 +71,15 @@ describe('the findings of a machine', () => {
     })
   })
 
-  it('add a login to the group docker, where somebody may', () => {
+  it('suggests adding the user to the docker group', () => {
     const seen = seenOn('debian12WithoutRoot', failing('docker.permission'))
     const found = of(seen, 'dockerAccess')
-    expect(found).toMatchObject({ severity: 'blocking', text: 'ops may not use the engine' })
+    expect(found).toMatchObject({ severity: 'blocking', text: 'ops does not have access to Docker' })
     expect(found.error?.code).toBe('docker.permission')
     expect(found.remedies[0]).toMatchObject({ commands: ['usermod -aG docker ops'], runnable: false })
   })
 
-  it('make that group first where Docker is a snap, and start it again so that it takes it', () => {
+  it('creates the docker group and restarts Docker if it is a snap', () => {
     const seen = seenOn('ubuntu2404', failing('docker.permission'))
     const { facts } = seen.reading
     const docker = { ...facts.docker, installed: true, running: true, permitted: false }
@@ -89,19 +92,19 @@ describe('the findings of a machine', () => {
     ])
   })
 
-  it('refuse an engine older than 20.10, and one that is rootless', () => {
+  it('blocks rootless Docker and versions older than 20.10', () => {
     expect(of(seenOn('debianSid', answering({ version: '19.03.15' })), 'dockerVersion')).toMatchObject({
       severity: 'blocking',
       text: 'Docker 19.03.15 is older than 20.10',
-      remedies: [{ label: 'Install a newer Docker', runnable: false }],
+      remedies: [{ label: 'Upgrade Docker', runnable: false }],
     })
     expect(of(seenOn('debianSid', answering({ security: ['name=rootless'] })), 'docker')).toMatchObject({
       severity: 'blocking',
-      text: 'The engine is a rootless one',
+      text: 'Docker is running in rootless mode',
     })
   })
 
-  it('warn about the nftables backend, which a swarm refuses', () => {
+  it('warns about the nftables backend, which swarm mode rejects', () => {
     const seen = seenOn('debianSid', answering({ firewallBackend: 'nftables+firewalld' }))
     expect(of(seen, 'firewallBackend')).toMatchObject({
       severity: 'warning',
@@ -109,7 +112,7 @@ describe('the findings of a machine', () => {
     })
   })
 
-  it('show what the engine says where it runs and does not answer', () => {
+  it('shows the error if Docker is running but not responding', () => {
     expect(of(seenOn('debianSid', failing('timeout')), 'docker')).toMatchObject({
       severity: 'blocking',
       text: 'It says timeout',
@@ -117,7 +120,7 @@ describe('the findings of a machine', () => {
     })
   })
 
-  it('name the swarm a machine is in, and warn of what leaving it loses', () => {
+  it('names the swarm that a server is in and warns about leaving it', () => {
     const swarm = {
       LocalNodeState: 'active',
       NodeID: 'n1',
@@ -130,8 +133,8 @@ describe('the findings of a machine', () => {
     expect(found.remedies[0]?.note).toContain('that swarm is lost')
     for (const [state, text] of [
       ['locked', /locked/],
-      ['error', /in trouble/],
-      ['pending', /On its way/],
+      ['error', /error state/],
+      ['pending', /Still joining/],
     ] as const) {
       const one = of(
         seenOn('debianSid', answering({ swarm: { ...swarm, LocalNodeState: state, Error: 'no route' } })),
@@ -142,18 +145,18 @@ describe('the findings of a machine', () => {
     }
   })
 
-  it('know of a swarm from its files while the engine is down', () => {
+  it('detects swarm membership from the certificate while Docker is down', () => {
     expect(of(seenOn('debian12Manager', failing('docker.notRunning')), 'swarm')).toMatchObject({
       severity: 'blocking',
-      text: 'Already a manager of swarm yk86uy2rbzbn, though its engine does not say so',
+      text: 'Already a manager of swarm yk86uy2rbzbn, according to its node certificate',
     })
   })
 
-  it('weigh disk, memory, MTU and name by what a node needs', () => {
+  it('checks disk space, memory, MTU and hostname', () => {
     const alpine = seenOn('alpine320', answering())
     expect(of(alpine, 'disk')).toMatchObject({ severity: 'blocking', text: '1.1 GiB of 2.9 GiB free' })
     expect(of(alpine, 'memory').severity).toBe('fine')
-    expect(of(alpine, 'hostname')).toMatchObject({ severity: 'warning', text: 'Its host name is localhost' })
+    expect(of(alpine, 'hostname')).toMatchObject({ severity: 'warning', text: 'The hostname is localhost' })
     expect(of(alpine, 'hostname').remedies[0]?.commands).toEqual([
       'hostname node-7',
       'echo node-7 > /etc/hostname',
@@ -161,13 +164,13 @@ describe('the findings of a machine', () => {
     const leap = seenOn('leap156')
     expect(of(leap, 'mtu')).toMatchObject({
       severity: 'warning',
-      text: 'MTU 1400: overlay networks have 1350 of it',
+      text: 'MTU 1400, which leaves 1350 for overlay networks',
     })
     expect(of(leap, 'mtu').remedies[0]?.commands[0]).toContain('com.docker.network.driver.mtu=1400')
     expect(of(leap, 'mtu').remedies[0]?.runnable).toBe(false)
   })
 
-  it('warn where the kernel has no IPVS, and block where it has no VXLAN', () => {
+  it('warns if the kernel lacks IPVS and blocks if it lacks VXLAN', () => {
     const seen = seenOn('debianSid', answering())
     expect(of(seen, 'kernel')).toMatchObject({ severity: 'warning' })
     const { reading } = seen
@@ -175,7 +178,7 @@ describe('the findings of a machine', () => {
     expect(of({ ...seen, reading: { ...reading, facts } }, 'kernel').severity).toBe('blocking')
   })
 
-  it('set a clock that is off by what it is off, and have it kept', () => {
+  it('offers to correct the clock by the measured skew', () => {
     const seen = seenOn('rocky9')
     const at = (clockOffsetMs: number): Seen => ({
       ...seen,
@@ -190,10 +193,10 @@ describe('the findings of a machine', () => {
     ])
   })
 
-  it('cannot be made root: say why, and how', () => {
+  it('explains why root access is missing and how to grant it', () => {
     expect(of(seenOn('rocky9'), 'root')).toMatchObject({
       severity: 'warning',
-      text: 'cloud cannot become root: sudo asks for a password',
+      text: 'cloud cannot become root: sudo requires a password',
     })
     expect(commands(seenOn('rocky9'), 'root')).toEqual(rulesOf('cloud'))
   })

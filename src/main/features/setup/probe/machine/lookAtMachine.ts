@@ -1,4 +1,4 @@
-// Looks at one machine: everything at once over one login, then one finding a topic.
+// Inspects a server over a single login and reports one finding per topic.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Finding } from '../../../../../shared/model/setup.ts'
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
@@ -16,10 +16,9 @@ import { askEngine, swarmTrouble, withEngine } from './engineAnswer.ts'
 import { parseMachine } from './parseMachine.ts'
 import type { Reading } from './reading.ts'
 
-/** A machine that is not read by then hangs somewhere; milliseconds. */
 const patience = 25_000
 
-/** @throws only the signal's reason */
+/** Throws only if the signal aborts. */
 export async function lookAtMachine(
   about: { readonly machineId: string; readonly host: Host; readonly onStep: (step: string) => void },
   now: () => number,
@@ -30,7 +29,7 @@ export async function lookAtMachine(
   try {
     onStep('Logging in')
     const shell = await host.shell(limit)
-    onStep('Looking at the system, the engine and the clock')
+    onStep('Checking the system, Docker and the clock')
     const [read, engine] = await Promise.all([readMachine(shell, now, limit), askEngine(host, limit)])
     const reading = withEngine(read, engine)
     const seen: Seen = { machineId, address: host.address, reading, engine }
@@ -38,22 +37,22 @@ export async function lookAtMachine(
   } catch (error) {
     signal.throwIfAborted()
     if (limit.aborted) return { facts: null, findings: [tooSlow(host)] }
-    return { facts: null, findings: [loginFailed(toAppError(error, `Looking at ${host.address}`))] }
+    return { facts: null, findings: [loginFailed(toAppError(error, `Checking ${host.address}`))] }
   }
 }
 
-/** As root too, where sudo asks and its password is known. @throws what the shell throws */
+/** Runs the script again as root if sudo needs a password and it is known. Throws shell errors. */
 export async function readMachine(shell: Shell, now: () => number, signal: AbortSignal): Promise<Reading> {
   const asked = now()
   let heard: number | null = null
   const { stdout } = await shell.run(machineScript, { signal, onOutput: () => (heard ??= now()) })
   const read = parseMachine(stdout)
-  // Its time is the first that it says, and was taken half-way between the question and that answer.
+  // The script prints the time first. Assume that it was sampled halfway through the round trip.
   const clockOffsetMs = read.time === null ? null : Math.round(read.time - (asked + (heard ?? now())) / 2)
   const own = { ...read, facts: { ...read.facts, clockOffsetMs } }
   if (own.facts.root !== 'none' || sudoAsks(own.sudoSays) === null) return own
   try {
-    // What only root may read; who logs in, and what that login may do by itself, is told by the first answer.
+    // Read the root-only facts, but keep the user's identity and permissions from the first run.
     const asRoot = await shell.run(machineScript, { signal, asRoot: true })
     const login = stdout.split('\n').filter((line) => /^(login|groups|sudo|socket) /.test(line))
     const whole = parseMachine(['root sudo', ...login, asRoot.stdout].join('\n'))
@@ -65,7 +64,6 @@ export async function readMachine(shell: Shell, now: () => number, signal: Abort
   }
 }
 
-/** The findings of one machine, one a topic, from the way in to the packet filter. */
 export function findingsOf(seen: Seen): Finding[] {
   const { reading, engine } = seen
   const { facts } = reading
@@ -90,14 +88,14 @@ export function findingsOf(seen: Seen): Finding[] {
 }
 
 const tooSlow = (host: Host): Finding => {
-  const error = new AppError('timeout', `${host.address} did not answer within ${patience / 1000} s.`)
+  const error = new AppError('timeout', `${host.address} did not respond within ${patience / 1000} s.`)
   return blocking('ssh', error.message.replace(/\.$/, ''), error.hint, [], error)
 }
 
-// The script that reads a machine: POSIX sh, so that dash, busybox's ash and bash all run it. It changes nothing there.
-// Each line it prints is a word and what it says; parseMachine.ts reads them.
+// The inspection script is read-only and uses POSIX sh, so it runs in dash, BusyBox ash and bash.
+// Each output line is a key followed by a value. See parseMachine.ts.
 
-/** What is looked for among the programs of a machine. */
+/** Programs that the script looks for. */
 const programs = [
   'bash python3 perl nc ncat socat busybox tar zstd ss ip iptables nft ufw firewall-cmd systemctl hostnamectl timedatectl',
   'curl wget sudo docker dockerd apt-get dnf yum zypper apk pacman',

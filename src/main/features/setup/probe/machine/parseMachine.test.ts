@@ -1,4 +1,4 @@
-// What machines of several kinds said, read back: the Debian ones recorded, the others written after the real formats.
+// The Debian samples are recorded output. The others were written to match the real formats.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,8 +13,8 @@ const read = (name: string): Reading =>
     readFileSync(join(import.meta.dirname, '../../../../../testing/data/machines', `${name}.txt`), 'utf8'),
   )
 
-describe('the reading of a machine', () => {
-  it('has every fact the model asks for, whatever was cut off', () => {
+describe('parseMachine', () => {
+  it('returns valid facts for truncated output', () => {
     const whole = readFileSync(
       join(import.meta.dirname, '../../../../../testing/data/machines/debian12Manager.txt'),
       'utf8',
@@ -25,7 +25,7 @@ describe('the reading of a machine', () => {
     expect(parseMachine('').system).toBe('')
   })
 
-  it('knows a manager by its certificate, and keeps nothing else of it', () => {
+  it('reads only the swarm ID, node ID and role from the certificate', () => {
     const { facts } = read('debian12Manager')
     expect(facts.swarm).toEqual({
       state: 'unknown',
@@ -43,21 +43,21 @@ describe('the reading of a machine', () => {
     expect(facts.modules).toEqual({ overlay: 'yes', vxlan: 'yes', ipvs: 'no', nfs: 'no' })
   })
 
-  it('knows a machine without Docker', () => {
+  it('detects that Docker is not installed', () => {
     const { facts } = read('debian12Bare')
     expect(facts.docker).toMatchObject({ installed: false, running: false, version: null, liveRestore: null })
     expect(facts.swarm.state).toBe('inactive')
     expect(facts.addresses.map(({ address }) => address)).toEqual(['10.82.0.14'])
   })
 
-  it('tells a login in group docker from one that may become root', () => {
+  it('distinguishes docker group membership from root access', () => {
     const { facts, sudoSays } = read('debian12WithoutRoot')
     expect(facts).toMatchObject({ login: 'ops', root: 'none', firewall: 'unknown' })
     expect(facts.docker.permitted).toBe(true)
     expect(sudoSays).toBe('sudo is not installed')
   })
 
-  it('puts the address of the default route first, and leaves out those of containers, guests and a passing day', () => {
+  it('lists the default route address first and omits container, VM and temporary addresses', () => {
     const { facts } = read('ubuntu2404')
     expect(facts.addresses).toEqual([
       { address: '203.0.113.14', interface: 'ens3', mtu: 1500, defaultRoute: true },
@@ -69,7 +69,7 @@ describe('the reading of a machine', () => {
     expect(facts.disk).toEqual({ totalBytes: 100_597_760 * 1024, freeBytes: 86_016_000 * 1024 })
   })
 
-  it('takes the default route with the smaller metric, names VLANs rightly, and puts an alias last', () => {
+  it('prefers the default route with the lower metric, parses VLAN names and lists aliases last', () => {
     expect(read('rocky9').facts.addresses).toEqual([
       { address: '10.120.0.31', interface: 'bond0.120', mtu: 9000, defaultRoute: true },
       { address: '10.20.0.31', interface: 'eno1', mtu: 1500, defaultRoute: false },
@@ -77,14 +77,14 @@ describe('the reading of a machine', () => {
     ])
   })
 
-  it('does not take Podman for Docker', () => {
+  it('does not mistake Podman for Docker', () => {
     const { facts, podman } = read('rocky9')
     expect(podman).toBe(true)
     expect(facts.docker).toMatchObject({ installed: false, version: null })
     expect(facts.tools).toContain('platform-python')
   })
 
-  it('reads busybox’s own words on Alpine', () => {
+  it('parses BusyBox output on Alpine', () => {
     const { facts, liveRestoreInFile } = read('alpine320')
     expect(facts.addresses.map(({ address }) => address)).toEqual([
       '192.168.64.7',
@@ -94,7 +94,7 @@ describe('the reading of a machine', () => {
     expect(facts.docker.liveRestore).toBe(true)
   })
 
-  it('sees nftables that nobody else keeps, and what could not be told of the kernel', () => {
+  it('detects custom nftables rules and reports unknown kernel modules', () => {
     const { facts, liveRestoreInFile } = read('leap156')
     expect(facts.firewall).toBe('nft')
     expect(facts.modules).toMatchObject({ vxlan: 'unknown', ipvs: 'unknown' })
@@ -109,7 +109,7 @@ const shells: ReadonlyArray<{ name: string; path: string; words: readonly string
   { name: 'busybox’s ash', path: '/bin/busybox', words: ['sh'] },
 ]
 
-describe.skipIf(process.platform !== 'linux')('the script that reads a machine', () => {
+describe.skipIf(process.platform !== 'linux')('the inspection script', () => {
   it.each(shells.filter(({ path }) => existsSync(path)))('runs in $name', ({ path, words }) => {
     const said = execFileSync(path, [...words, '-c', machineScript], { encoding: 'utf8' })
     const { facts, system } = parseMachine(said)

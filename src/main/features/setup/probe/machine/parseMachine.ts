@@ -1,11 +1,10 @@
-// Reads what machineScript printed. Whatever is missing or strange there becomes "could not be read", never an error.
+// Parses the output of `machineScript`. Missing, truncated or malformed values become unknown, never an error.
 import { X509Certificate } from 'node:crypto'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 import { Lines } from '../../../../core/hosts/scriptLines.ts'
 import { addressesOf } from '../../../../core/hosts/machineAddresses.ts'
 import type { Reading } from './reading.ts'
 
-/** @param said the script's stdout, whole or cut */
 export function parseMachine(said: string): Reading {
   const lines = new Lines(said)
   const podman = /podman/i.test(lines.first('docker'))
@@ -13,7 +12,7 @@ export function parseMachine(said: string): Reading {
   const snap =
     lines.first('dockerdPath').startsWith('/snap/') || lines.first('dockerPath').startsWith('/snap/')
   const command = lines.has('dockerPath') && !podman
-  // The command alone runs nothing, but a snap keeps its engine where no path leads.
+  // The CLI alone does not count as an installation, except for a snap, whose daemon is not on the PATH.
   const installed = lines.has('dockerdPath') || (command && (running || snap))
   const member = memberOf(lines.all('certificate'))
   const socket = oneOf(lines.first('socket'), ['usable', 'refused'] as const) ?? 'absent'
@@ -42,7 +41,7 @@ export function parseMachine(said: string): Reading {
         liveRestore: installed ? liveRestoreInFile : null,
         storageDriver: null,
       },
-      // What an engine left behind counts again once there is one.
+      // Leftover swarm state becomes active again once Docker is installed.
       swarm: { state: installed || member.nodeId !== null ? 'unknown' : 'inactive', ...member },
       clockOffsetMs: null,
       addresses: addressesOf(lines),
@@ -76,7 +75,7 @@ function osOf(lines: readonly string[]): MachineFacts['os'] {
   }
 }
 
-/** A line of `df -Pk`: device, blocks, used, available, percent, mounted on; a device's name may hold spaces. */
+/** Parses a `df -Pk` line: device, blocks, used, available, percent, mount. The device may contain spaces. */
 function diskOf(line: string): MachineFacts['disk'] {
   const [, total, free] = /\s(\d+)\s+\d+\s+(-?\d+)\s+\d+%\s/.exec(line) ?? []
   const totalBytes = kibibytes(total)
@@ -91,7 +90,7 @@ function modulesOf(lines: readonly string[]): MachineFacts['modules'] {
   return { overlay: of('overlay'), vxlan: of('vxlan'), ipvs: of('ipvs'), nfs: of('nfs') }
 }
 
-/** Tables that the iptables command keeps, and Docker's own: their rules are seen by other ways. */
+/** Tables managed by iptables, firewalld or Docker. Their rules are detected separately. */
 const otherKeepers = /^table (ip6? (filter|nat|mangle|raw|security)|inet firewalld|ip6? docker-bridges)\b/
 
 function firewallOf(lines: Lines): MachineFacts['firewall'] {
@@ -107,7 +106,7 @@ function firewallOf(lines: Lines): MachineFacts['firewall'] {
   return lines.has('iptables') ? 'iptables' : 'none'
 }
 
-/** Swarm's certificates: O is the swarm's id, CN the node's, OU its role. */
+/** In a swarm certificate, O is the swarm ID, CN the node ID and OU the role. */
 function memberOf(lines: readonly string[]): Omit<MachineFacts['swarm'], 'state'> {
   const none = { nodeId: null, clusterId: null, manager: false }
   if (lines.length === 0) return none
@@ -120,7 +119,7 @@ function memberOf(lines: readonly string[]): Omit<MachineFacts['swarm'], 'state'
   }
 }
 
-/** Nanoseconds; where `date` knows none (busybox), the middle of the second. */
+/** Converts nanoseconds to milliseconds. BusyBox `date` prints only seconds, so assume the middle of the second. */
 function timeOf(text: string): number | null {
   if (!/^\d{10,}$/.test(text)) return null
   return text.length > 13 ? Number(BigInt(text) / 1000n) / 1000 : Number(text) * 1000 + 500

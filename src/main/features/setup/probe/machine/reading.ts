@@ -1,21 +1,21 @@
-// What one machine said of itself: the facts that everybody sees, and what only the findings need.
+// The parsed output of the inspection script: the public facts, plus details that only the findings need.
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 
 export interface Reading {
-  /** With `docker` and `swarm` as the machine's own files and processes tell; the engine's answer overrules them. */
+  /** `docker` and `swarm` come from files and processes. Values from the Docker API override them. */
   readonly facts: MachineFacts
-  /** `Linux`, `Darwin` …; empty where the script did not run at all. */
+  /** For example, `Linux` or `Darwin`. Empty if the script did not run. */
   readonly system: string
-  /** What sudo said where it gave no root; empty otherwise. */
+  /** Empty unless sudo failed. */
   readonly sudoSays: string
-  /** `docker` there is Podman's stand-in. */
+  /** The `docker` command is Podman's compatibility wrapper. */
   readonly podman: boolean
-  /** The docker command is there, dockerd is not: it was never installed, or its file is gone. */
+  /** The Docker CLI is installed, but dockerd is not. */
   readonly engineLost: boolean
-  /** Docker came as a snap: its service has another name. */
+  /** Docker was installed as a snap, so its service has a different name. */
   readonly snap: boolean
-  /** daemon.json turns `live-restore` on; else it may be dockerd's command line. */
+  /** True if daemon.json enables `live-restore`. A dockerd flag can also enable it. */
   readonly liveRestoreInFile: boolean
-  /** Its time as it began to answer: milliseconds since 1970. */
+  /** The server's time when the script started, in milliseconds since the epoch. */
   readonly time: number | null
 }
