@@ -1,4 +1,3 @@
-// Backups for tests of the pure modules.
 import type { KeptCopy } from '../../main/features/backups/copies.ts'
 
 /** A manual backup of the volume `uploads` on node4, in the swarm `swarm1` that is called `prod`. */

@@ -1,4 +1,4 @@
-// For tests: a real S3 server on this machine, SeaweedFS. SEAWEEDFS_PATH names its program `weed`;
+// Starts a real local S3 server (SeaweedFS) for tests. SEAWEEDFS_PATH is the path of its `weed` binary;
 // otherwise it is installed from conda-forge.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -26,7 +26,7 @@ export interface S3Server {
 const loopback = '127.0.0.1'
 const [accessKey, secretKey, bucket, region] = ['lab', 'secret of the lab', 'backups', 'us-east-1']
 
-/** With one empty bucket. It listens on loopback only, and sends no telemetry. */
+/** The server has one empty bucket, listens on loopback only, and sends no telemetry. */
 export async function startS3Server(): Promise<S3Server> {
   const program =
     givenProgram ||

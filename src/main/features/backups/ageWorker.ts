@@ -1,4 +1,4 @@
-// Encrypts or decrypts one stream with a passphrase, by the age format, for encryption.ts, which ends this thread.
+// Worker that encrypts or decrypts one stream in the age format. encryption.ts starts and terminates it.
 import { Decrypter, Encrypter } from 'age-encryption'
 import * as web from 'node:stream/web'
 import { parentPort } from 'node:worker_threads'
@@ -10,7 +10,7 @@ interface Order {
 }
 
 const port = parentPort
-if (port === null) throw new Error('Backups are encrypted in a worker.')
+if (port === null) throw new Error('ageWorker must run in a worker thread.')
 
 // Without a listener, the thread would end before the stream does.
 port.on('message', (order: Order) => void answer(order))

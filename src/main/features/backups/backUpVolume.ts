@@ -37,7 +37,7 @@ const POLL_INTERVAL_MS = 500
 /** If this many nodes cannot mount a share, the server is the problem. */
 const MAX_READERS = 3
 
-/** Other services cannot be scaled to 0, so they are paused. */
+/** A service that cannot be scaled to 0 is paused instead. */
 export const isStoppable = (service: Service): boolean =>
   service.mode.kind === 'replicated' && service.mode.replicas > 0 && !isIdleRunOnce(service)
 
@@ -75,7 +75,7 @@ export async function backUpVolume(
     kept = await readFromAnyNode(item, context, reading, signal)
     return kept
   } finally {
-    reading.say('Starting what was stopped')
+    reading.say('Restarting the stopped services')
     await restart(stops, context, kept)
   }
 }

@@ -1,4 +1,3 @@
-// What is said of data by its copies and the rules that make them.
 import { expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterData } from '../../../shared/model/backup.ts'
@@ -32,7 +31,7 @@ const of = (copies: readonly KeptCopy[], rules: readonly BackupRule[], part: Par
     ({ state, why, cluster }) => [state, why, cluster],
   )
 
-test('tells data without a backup, with an old one, and with one that cannot be restored', () => {
+test('distinguishes missing, outdated and unrestorable backups', () => {
   const today = copyAt('2026-12-23T03:01:00.000Z')
   const yesterday = copyAt('2026-12-22T03:01:00.000Z')
   const older = copyAt('2026-12-20T03:01:00.000Z')
@@ -42,12 +41,12 @@ test('tells data without a backup, with an old one, and with one that cannot be 
   expect(of([], [])).toEqual([
     ['none', 'The only copy is on node4. If its disk fails, the data is lost.', null],
   ])
-  expect(of([], [nightly])[0]?.[1]).toContain('with its next run')
-  expect(of([], [{ ...nightly, stack: 'a' }], { stack: 'a' })[0]?.[1]).toContain('with its next run')
+  expect(of([], [nightly])[0]?.[1]).toContain('on its next run')
+  expect(of([], [{ ...nightly, stack: 'a' }], { stack: 'a' })[0]?.[1]).toContain('on its next run')
   expect(of([], [{ ...nightly, stack: 'a' }], { stack: 'b' })[0]?.[1]).toContain('The only copy')
   expect(of([], [], { excluded: true })[0]?.[0]).toBe('excluded')
   expect(of([today], [nightly])[0]?.[0]).toBe('backedUp')
-  // The run of today may still go on, unless it failed.
+  // Today's run may still be in progress, unless it failed.
   expect(of([yesterday], [nightly])[0]?.[0]).toBe('backedUp')
   expect(of([yesterday], [failed])).toEqual([['outOfDate', '“Nightly” failed: nas is full', null]])
   expect(of([older], [nightly])[0]?.[0]).toBe('outOfDate')
@@ -79,7 +78,7 @@ test('matches backups by swarm id, and legacy backups by cluster name', () => {
   ])
 })
 
-test('does not call data backed up if its newest backup is damaged or much smaller', () => {
+test('does not report data as backed up if its newest backup is damaged or much smaller', () => {
   expect(states([copyAt(NOW, { fileProblem: 'wrongSize' }), copyAt(BEFORE)])).toEqual([['damaged', null]])
   expect(states([copyAt(NOW), copyAt(BEFORE, { fileProblem: 'missing' })])).toEqual([['backedUp', null]])
   const shrunk = [copyAt(NOW, { bytes: 1536 }), copyAt(BEFORE)]
@@ -114,7 +113,7 @@ const nodes = [
   { nodeId: 'n5', hostname: 'node5', state: 'read', error: null },
 ] as const
 
-test('a volume on a node that does not answer is not called unused', () => {
+test('does not report a volume on an unreachable node as unused', () => {
   const copies = ['node4', 'node5'].map((node) => copyAt(NOW, { ...LEGACY, node }))
   const found = backedData(prod, [], { data: [], nodes }, copies, [])
   expect(found.map(({ state }) => state)).toEqual(['unreached', 'unused'])

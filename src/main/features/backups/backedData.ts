@@ -7,16 +7,15 @@ import type { DataReading } from './findData.ts'
 import { belongsTo, dataIdOf, dataIdOfCopy, isLegacy, originOf, seriesIdOf, type Swarm } from './identity.ts'
 import { isDrop, protectedBackups, sizeDrops } from './retention.ts'
 
-/** A rule that backs up by itself. */
 export interface BackupRule {
   readonly name: string
-  /** None: everything that is not excluded. */
+  /** An empty list means all data that is not excluded. */
   readonly sources: readonly DataSource[]
-  /** Without sources: only that of this stack. */
+  /** Limits a rule without sources to this stack. */
   readonly stack?: string | undefined
-  /** The last two times that it was due, the latest first; none where it follows no clock. */
+  /** The last two scheduled times, most recent first. Empty if the rule has no schedule. */
   readonly due: readonly Date[]
-  /** Why its last run failed; null where it did not. */
+  /** The error of the last run, or null if it did not fail. */
   readonly failed: string | null
 }
 
@@ -25,7 +24,7 @@ type Status = Pick<BackedData, 'state' | 'why'>
 /**
  * The data with its backups, followed by backups of data that is not in use.
  * @param others the other saved connections. Their backups are listed on their own pages; those of unknown swarms are listed here.
- * @param copies of any swarm, newest first
+ * @param backups the backups of all swarms, newest first
  */
 export function backedData(
   swarm: Swarm,
@@ -72,7 +71,7 @@ export function backedData(
       ? {
           state: 'unreached',
           why: hung.has(node)
-            ? `${node} cannot list its volumes, because a share does not respond.`
+            ? `${node} cannot list its volumes, because a share is not responding.`
             : `${node} cannot be reached. If it is lost, restore this volume on another node.`,
         }
       : { state: 'unused', why: isOwn ? (backupProblems(series)[0]?.why ?? null) : null }
@@ -177,7 +176,7 @@ function stateOf(
     const failed = rules.find((rule) => rule.failed !== null)
     if (failed !== undefined) return { state: 'none', why: `“${failed.name}” failed: ${failed.failed}` }
     const [rule] = rules
-    if (rule !== undefined) return { state: 'none', why: `“${rule.name}” backs it up with its next run.` }
+    if (rule !== undefined) return { state: 'none', why: `“${rule.name}” will back it up on its next run.` }
     if (typeof share === 'string')
       return {
         state: 'none',
@@ -187,7 +186,7 @@ function stateOf(
       state: 'none',
       why:
         node === null
-          ? 'There is no copy of it.'
+          ? 'This data has no backup.'
           : `The only copy is on ${node}. If its disk fails, the data is lost.`,
     }
   }
@@ -196,7 +195,7 @@ function stateOf(
   if (excluded) return { state: 'backedUp', why: null }
   const at = Date.parse(newest.createdAt)
   const late = rules.find(({ due: [latest, before], failed }) => {
-    // The latest run may still go on.
+    // The latest run may still be in progress.
     const needed = failed === null ? before : latest
     return needed !== undefined && at < needed.getTime()
   })
@@ -205,7 +204,7 @@ function stateOf(
     state: 'outOfDate',
     why:
       late.failed === null
-        ? `“${late.name}” has not backed it up since.`
+        ? `“${late.name}” has not backed it up on schedule.`
         : `“${late.name}” failed: ${late.failed}`,
   }
 }

@@ -65,7 +65,7 @@ describe('a share', () => {
     ])
   })
 
-  it('does not stand in for a volume that is local on some nodes', () => {
+  it('is not substituted for a volume that is local on some nodes', () => {
     const cluster = inventory([web], [volume('uploads', 'node2'), ...volumes.slice(1)], { down: 'node1' })
     expect(kinds(planBackup(cluster, only(on('uploads', 'node1'))))).toEqual(['missing uploads'])
   })
@@ -95,7 +95,7 @@ describe('an abandoned volume', () => {
   const abandoned = ({ items }: BackupPlan): boolean[] => items.map((item) => 'abandoned' in item)
   const moved = inventory([web], [uploads, volume('uploads', 'node2'), volume('old', 'node2')])
 
-  it('is one that its service left on another node, unless the current one is backed up, too', () => {
+  it('is detected if its service moved to another node, unless the current volume is also backed up', () => {
     expect(abandoned(planBackup(moved, only(on('uploads', 'node2'))))).toEqual([true])
     expect(abandoned(planBackup(moved, only(on('uploads', 'node2'), on('uploads', 'node1'))))).toEqual([
       false,
@@ -103,7 +103,7 @@ describe('an abandoned volume', () => {
     ])
   })
 
-  it('is one that a service used at an earlier backup, but not one that was never in use', () => {
+  it('is detected if a service used it in an earlier backup, but not if it was never used', () => {
     const earlier = { kind: 'volume', name: 'old', node: 'node2', volume: null, service: 'web' } as const
     expect(abandoned(planBackup(moved, only(on('old', 'node2')), [earlier]))).toEqual([true])
     expect(abandoned(planBackup(moved, only(on('old', 'node2'))))).toEqual([false])
@@ -129,7 +129,7 @@ describe('the preview', () => {
   const warnings = (plan: BackupPlan, meanwhile: 'run' | 'stop'): string[] =>
     describePlan(plan, { meanwhile }).flatMap(({ tone, text }) => (tone === 'warn' ? text : []))
 
-  it('says that a database is paused if it is copied as files, also if a rule names it as a database', () => {
+  it('warns that a database copied as files is paused, even if the rule selects it as a database', () => {
     const db = service('db', ['data:/bitnami/postgresql'], { image: 'bitnami/postgresql:16' })
     const cluster = inventory([db], [volume('data', 'node1', ['db'])])
     const plan = planBackup(cluster, only({ kind: 'database', service: 'db' }))
@@ -137,7 +137,7 @@ describe('the preview', () => {
     expect(warnings(plan, 'run')).toEqual([expect.stringMatching(/^db is paused/)])
   })
 
-  it('says that a global service is paused, not stopped', () => {
+  it('warns that a global service is paused, not stopped', () => {
     const agent = service('agent', ['uploads:/data'], { mode: { kind: 'global' } })
     const plan = planBackup(inventory([web, agent], [volume('uploads', 'node1', ['web', 'agent'])]), allData)
     expect(warnings(plan, 'stop')).toEqual([

@@ -51,7 +51,7 @@ export interface VolumeItem {
 export type BackupItem =
   | { readonly kind: 'database'; readonly data: ClusterData; readonly service: Service }
   | VolumeItem
-  /** It cannot be read. */
+  /** Data that cannot be read. */
   | { readonly kind: 'missing'; readonly name: string; readonly error: AppError }
 
 export interface BackupPlan {
@@ -161,15 +161,15 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
   if (service === undefined)
     return failed(
       'engine.notFound',
-      `There is no service ${reference} any more.`,
-      'Take it out of the backup, or deploy it again.',
+      `The service ${reference} no longer exists.`,
+      'Remove it from the backup, or deploy it again.',
     )
   const { database } = service
   if (database === undefined)
     return failed(
       'engine.conflict',
-      `${service.name} runs no database that Swarmdeck knows.`,
-      'Back up its volumes, or name its kind in the service label swarmdeck.backup, as in postgres.',
+      `${service.name} does not run a database that Swarmdeck recognizes.`,
+      'Back up its volumes, or set the service label swarmdeck.backup to the database type, such as postgres.',
     )
   const data = all.find((each) => each.source.kind === 'database' && each.name === service.name)
   if (data !== undefined && data.node !== null) return [{ kind: 'database', data, service }]
@@ -184,7 +184,7 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
   return database.dumped
     ? failed(
         'engine.conflict',
-        `${service.name} does not run, so its database cannot be dumped.`,
+        `${service.name} is not running, so its database cannot be dumped.`,
         'Start it, or bring its node back, then back it up again.',
       )
     : failed(
@@ -241,7 +241,7 @@ function namedVolume(
     : { kind: 'database', data, service }
 }
 
-/** Only if the name means the same share on every node that has it. */
+/** Returns a node only if the volume name refers to the same share on every node that has it. */
 function anyReaderOfShare(volume: Volume | undefined): NodeVolume | undefined {
   const shares = new Set(volume?.on.map(shareAt))
   return shares.size === 1 && !shares.has(null) ? volume?.on[0] : undefined
@@ -270,8 +270,8 @@ function markAbandoned(
 }
 
 /**
- * A node whose volumes were not read fails the backup if a service may have data there. For all data, a node that is up
- * fails it in any case, because standalone containers may be writing there.
+ * A node whose volumes could not be read fails the backup if a service may have data there. In a backup of all
+ * data, any such node that is up fails it, because standalone containers may be writing there.
  */
 function checkUnreadNodes(
   services: readonly Service[],
@@ -322,8 +322,8 @@ const unmountedShares = (services: readonly Service[], { state, volumes }: Conte
   })
 
 const gone = (volume: string, node: string, why = ''): AppError =>
-  new AppError('engine.notFound', `There is no volume ${volume} on ${node} any more.${why && ` ${why}`}`, {
-    hint: 'Take it out of the backup, or choose the node that has it now.',
+  new AppError('engine.notFound', `The volume ${volume} no longer exists on ${node}.${why && ` ${why}`}`, {
+    hint: 'Remove it from the backup, or choose the node that has it now.',
   })
 
 function unread({ nodeId, hostname }: NodeReading, error: AppErrorData, { nodes }: SwarmObjects): AppError {

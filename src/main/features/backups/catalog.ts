@@ -33,17 +33,17 @@ const PROBLEM_TITLES: Readonly<Record<BackupProblem['state'], (name: string) => 
 
 export interface BackupsFeatureDeps {
   readonly tools: GetTools
-  /** Of one cluster, or of all. */
+  /** The rules of one cluster, or of all clusters if no id is given. */
   readonly rules: (connectionId?: string) => readonly ScheduledRule[]
 }
 
-/** A rule of Automation that is switched on. */
+/** An enabled automation rule. */
 interface ScheduledRule {
   readonly name: string
   readonly actions: readonly Action[]
-  /** The last two times that it was due, the latest first; none where it follows no clock. */
+  /** The last two scheduled times, most recent first. Empty if the rule has no schedule. */
   readonly due: readonly Date[]
-  /** Why its last run failed; null where it did not. */
+  /** The error of the last run, or null if it did not fail. */
   readonly failed: string | null
 }
 
@@ -92,7 +92,10 @@ export function openCatalog(
           backupsOf(rule).some((each) => each.destination === destination) ? rule.name : [],
         ),
   })
-  /** Those that hold backups of this cluster, or are to. Where a rule failed for it, that is told. */
+  /**
+   * Covers destinations that hold this cluster's backups or that its rules use. A destination is skipped if one
+   * of those rules failed, because that failure is already reported.
+   */
   const destinationFailures = (connectionId: string, stored: readonly KeptCopy[]): Failure[] => {
     const wanted = rules(connectionId).flatMap((rule) =>
       backupsOf(rule).map(({ destination }) => ({ destination, failed: rule.failed !== null })),
@@ -109,7 +112,7 @@ export function openCatalog(
           target: name,
           text: isAvailable(problem)
             ? `A backup in ${name} cannot be read`
-            : `Backups cannot be kept in ${name}`,
+            : `Backups cannot be stored in ${name}`,
           because: maskError(AppError.fromData(problem), saved).message,
           isBackup: true,
         },
@@ -167,7 +170,7 @@ export function openCatalog(
     book,
     failures,
     background,
-    /** Takes what was cut off when an earlier program ended. */
+    /** Cleans up after operations that were interrupted when a previous process exited. */
     cutOff: (left: ReadonlyArray<{ readonly operation: Operation }>) => {
       const own = left.filter(({ operation }) => operation.action.kind.startsWith('backup.'))
       const ids = new Set(own.map(({ operation }) => operation.connectionId))

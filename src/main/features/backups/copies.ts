@@ -1,13 +1,13 @@
-// The interfaces to stored backups: `BackupStore` holds those of all swarms, and `Copies` is one caller's view of it.
+// Interfaces to stored backups. `BackupStore` covers all swarms, and `ScopedBackups` is one caller's view of it.
 import type { BackupManifest, FileProblem, KeepRule } from '../../../shared/model/backup.ts'
 
-/** What is known before the data has been read. Without `dataId`, the id is derived from the other fields. */
+/** The fields that are known before the data is read. If `dataId` is omitted, it is derived from the others. */
 export type NewCopy = Pick<
   BackupManifest,
   'kind' | 'cluster' | 'name' | 'service' | 'node' | 'image' | 'volume' | 'mounts' | 'dataId'
 >
 
-/** A copy at a destination. `path` is that of its manifest there. */
+/** `path` is the path of the manifest at the destination. */
 export interface KeptCopy extends BackupManifest {
   readonly destination: string
   readonly path: string
@@ -21,9 +21,9 @@ export type CopyRef = Pick<KeptCopy, 'destination' | 'path'>
 export type BackupData =
   AsyncIterable<Uint8Array> | { readonly zstd: AsyncIterable<Uint8Array>; bytes(): number }
 
-/** No error of these methods names a destination's bucket, host or login. */
+/** Errors from these methods never reveal a destination's bucket, host or credentials. */
 interface StoredBackups {
-  /** The data as it was given, decrypted and unpacked. Throws at its end if it is not what was written. */
+  /** Yields the decrypted, decompressed data. Throws at the end if its size or checksum is wrong. */
   read(copy: CopyRef, signal: AbortSignal): AsyncIterable<Uint8Array>
   /** Reads one manifest. */
   find(copy: CopyRef, signal: AbortSignal): Promise<KeptCopy>
@@ -41,7 +41,7 @@ export interface BackupStore extends StoredBackups {
   ): Promise<KeptCopy>
   /** Newest first. A backup that appears in several of the folders is listed once, under the first of them. */
   listFolders(destination: string, folders: readonly string[], signal: AbortSignal): Promise<KeptCopy[]>
-  /** The backups at all destinations as last seen, newest first. Reads no destination. */
+  /** The cached backups of all destinations, newest first. Does not contact any destination. */
   known(): readonly KeptCopy[]
   amend(
     copy: CopyRef,
@@ -54,7 +54,7 @@ export interface Copies extends StoredBackups {
   /**
    * Compresses and, if the destination requires it, encrypts the data, then verifies the stored size. Nothing is left behind if `data`
    * throws, the signal fires or the connection breaks. Deletes no backup: call `finishBackup` afterward.
-   * Errors: `backup.destinationFull`, `backup.destinationRefused`, `ssh.*`, what `data` throws.
+   * Errors: `backup.destinationFull`, `backup.destinationRefused`, `ssh.*`, and any error from `data`.
    */
   add(destination: string, copy: NewCopy, data: BackupData, signal: AbortSignal): Promise<KeptCopy>
   isOwn(copy: KeptCopy): boolean
@@ -62,7 +62,7 @@ export interface Copies extends StoredBackups {
   listOwn(destination: string, signal: AbortSignal): Promise<KeptCopy[]>
   /** The backups of the same data at the same destination as last seen, newest first. */
   seriesOf(copy: KeptCopy): KeptCopy[]
-  /** The most that `prune` would delete after a new backup of each data id. */
+  /** The backups that `prune` could delete after a new backup of each data id. */
   wouldDelete(
     destination: string,
     dataIds: readonly string[],

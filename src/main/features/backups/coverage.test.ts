@@ -23,7 +23,7 @@ const copy = (kind: 'volume' | 'postgres', name: string, createdAt: string) => (
   createdAt,
 })
 
-test('a service is as old as the oldest newest backup of its data, and one note names those without', () => {
+test('dates a service by its least recently backed-up data, and lists services without a backup in one finding', () => {
   const services = byId([
     postgres('db', 'pg'),
     postgres('archiving', 'pg2', 'wal'),
@@ -52,7 +52,7 @@ test('a service is as old as the oldest newest backup of its data, and one note 
   expect(said(clusterHealth({ ...state, backups: null }))).toEqual([])
 })
 
-test('the newest backup of some data is the newest usable one of this swarm', () => {
+test('picks the newest usable backup that belongs to this swarm', () => {
   const copies = [
     copyAt('2026-12-24T03:00:00Z', { swarmId: 'swarm2' }),
     copyAt('2026-12-23T03:00:00Z', { fileProblem: 'missing' }),

@@ -1,5 +1,5 @@
-// Which services have a backup of the data that they keep on a node's own disk, told to the live picture: its findings and the forecast
-// of a node's failure say so.
+// Determines which services have a backup of their node-local data, and adds that to the cluster state for
+// health findings and node failure forecasts.
 import { isUsable, type BackupManifest } from '../../../shared/model/backup.ts'
 import type { NewestBackup } from '../../../shared/model/backupReading.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -12,7 +12,7 @@ import { belongsTo, dataIdOfCopy, type Swarm } from './identity.ts'
 
 type Copy = Pick<BackupManifest, 'kind' | 'name' | 'createdAt'>
 
-/** Pure. @param copies of this cluster */
+/** @param backups this cluster's backups only */
 export function coverage(services: Iterable<Service>, copies: readonly Copy[]): ServiceBackups {
   const newest = new Map<string, string>()
   for (const { kind, name, createdAt } of copies) {
@@ -51,11 +51,11 @@ interface Parts {
   readonly clusters: Pick<Clusters, 'all' | 'picture' | 'setBackups' | 'onChange'>
   readonly book: Pick<DestinationBook, 'onChange'>
   readonly store: Pick<BackupStore, 'known'>
-  /** Limits it to the clusters whose backups are in `store`. */
+  /** Selects the clusters whose backups are in `store`. */
   readonly serves: (connection: { readonly demo: boolean }) => boolean
 }
 
-/** Looks again when services or copies change. @returns how to stop */
+/** Recomputes coverage whenever services or backups change. Returns a function that unsubscribes. */
 export function tellCoverage({ clusters, book, store, serves }: Parts): () => void {
   const told = new Map<string, readonly [services: unknown, copies: unknown]>()
   const look = (): void => {

@@ -114,7 +114,7 @@ export function describeOmissions({ excluded, unsupported, skippedNodes }: Backu
       tone: 'warn',
       summary: `${counted(unsupported.length, 'mount is', 'mounts are')} not supported`,
       names: unsupported.map(describeMount),
-      advice: 'This data is in no backup. Move it to a named volume to back it up.',
+      advice: 'This data is not backed up. Move it to a named volume to back it up.',
     },
     {
       tone: 'idle',
@@ -136,7 +136,9 @@ export function checkNotEmpty(plan: BackupPlan): void {
   if (plan.items.length > 0) return
   const omissions = describeOmissions(plan).map(({ summary, names }) => ` ${summary}: ${listed(names)}.`)
   const reason =
-    omissions.length > 0 ? `.${omissions.join('')}` : ': no volume is in use, and no known database runs.'
+    omissions.length > 0
+      ? `.${omissions.join('')}`
+      : ': no volume is in use, and no supported database is running.'
   throw new AppError('input.invalid', `There is nothing to back up${reason}`, { field: 'sources' })
 }
 
@@ -166,7 +168,7 @@ async function* backUp(
       const because = errorMessage(error)
       yield {
         detail: `Waiting to read ${item.data.name} again`,
-        log: [`${item.data.name} broke off: ${because}`],
+        log: [`The backup of ${item.data.name} was interrupted: ${because}`],
       }
       await pause(RETRY_DELAY_MS, signal)
     }
@@ -185,7 +187,7 @@ async function backUpDatabase(
   const task = await waitUntil({
     read: () => runningTask(steps, name),
     isDone: (running) => running !== undefined || signal.aborted,
-    onWait: () => reading.say(`Waiting until ${name} runs again`),
+    onWait: () => reading.say(`Waiting for ${name} to restart`),
     intervalMs: RETRY_DELAY_MS,
     timeoutMs,
     signal,
@@ -193,7 +195,7 @@ async function backUpDatabase(
   })
   reading.say(null)
   if (task === undefined || task.nodeId === null || task.containerId === null)
-    throw new AppError('engine.conflict', `${name} does not run any more, so its database cannot be dumped.`)
+    throw new AppError('engine.conflict', `${name} is no longer running, so its database cannot be dumped.`)
   const { nodes } = steps.state()
   const host = await tools.nodeHost(task.nodeId, signal)
   const copy: NewCopy = {
@@ -219,7 +221,7 @@ async function backUpDatabase(
   return tools.copies.add(action.destination, copy, reading.count(dump), signal)
 }
 
-/** It may have moved since the backup began. */
+/** The task may have moved since the backup started. */
 function runningTask(steps: StepTools, name: string): Task | undefined {
   const { services, tasks } = steps.state()
   const service = [...services.values()].find((each) => each.name === name)

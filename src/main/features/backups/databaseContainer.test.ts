@@ -3,7 +3,7 @@ import { clientVariables } from './databaseContainer.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 import { serverSettings } from './loadDatabase.ts'
 
-describe('the variables of a database client', () => {
+describe('database client variables', () => {
   it.each<[DatabaseKind, string[], string[], string[]]>([
     ['postgres', ['postgres', '-p', '5544'], [], ['PGPORT=5544']],
     ['postgres', ['postgres', '-c', 'fsync=on', '-c', 'port=5544'], [], ['PGPORT=5544']],
@@ -28,7 +28,7 @@ describe('the variables of a database client', () => {
   )
 })
 
-describe('the settings of a new server', () => {
+describe('settings of a new server', () => {
   const volume = { name: 'data', folder: '/db' }
   it.each<[DatabaseKind, string[], object]>([
     ['postgres', ['postgres', '-c', 'fsync=on'], { Env: [], Cmd: ['postgres', '-c', 'fsync=on'] }],
@@ -48,7 +48,7 @@ describe('the settings of a new server', () => {
       ['--requirepass', 'a', '--appendonly', 'yes', '--dir', '/db'],
       { Env: [], Cmd: ['--dir', '/db'], WorkingDir: '/db' },
     ],
-  ])('keep the layout of the files: %s %j', (kind, args, expected) => {
+  ])('preserve the file layout: %s %j', (kind, args, expected) => {
     expect(serverSettings({ kind, image: 'any', volume, env: ['SECRET=1'], args, user: null })).toEqual(
       expected,
     )

@@ -1,4 +1,4 @@
-// How the database server in a container is really set up: its port, its password option and its data files.
+// Inspects the actual settings of the database server in a container: port, password option and data files.
 import { z } from 'zod'
 import { optionValue, serverWords, variableValue } from '../../../shared/databases/databaseCommand.ts'
 import {
@@ -19,7 +19,7 @@ import { REDIS_FILES_SCRIPT } from './databaseTools.ts'
 export interface DatabaseContainer {
   readonly container: string
   readonly kind: DatabaseKind
-  /** The name in errors. */
+  /** The name used in error messages. */
   readonly name: string
 }
 
@@ -68,7 +68,6 @@ export async function inspectServer(
   }
 }
 
-/** Pure. */
 export function clientVariables(
   kind: DatabaseKind,
   command: readonly string[],
@@ -99,7 +98,7 @@ function redisPassword(command: readonly string[], words: readonly string[]): st
 
 /**
  * A configuration file can make Redis read other files than a load writes, so that it starts empty. Does nothing for other servers.
- * Errors: `engine.conflict` in that case, `host.commandFailed` if the server does not tell.
+ * Errors: `engine.conflict` in that case, `host.commandFailed` if the server does not report its settings.
  * @param isLoading the server has just started from a dump, which it ignores if it uses an append-only file
  */
 export async function checkDataFiles(

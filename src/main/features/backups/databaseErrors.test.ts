@@ -5,7 +5,7 @@ import { failedTest } from './manifests.ts'
 const FALLBACK = 'fallback'
 const errorOf = (output: string, code = 1) => databaseError('Failed', { code, output }, FALLBACK)
 
-describe('the error of a database tool', () => {
+describe('database tool errors', () => {
   it.each([
     [
       "--------------\nINSERT INTO a VALUES ('Jane')\n--------------\n\nERROR 1153 (08S01) at line 9: Got a packet bigger than 'max_allowed_packet' bytes",
@@ -23,7 +23,7 @@ describe('the error of a database tool', () => {
     ['ERROR:  P0001: Jane\nDETAIL:  unknown variable "Jane"', 'P0001'],
     ['Failed: a.b: E11000 duplicate key error collection: a.b dup key: { name: "Jane" }', 'E11000'],
     ['>>> \'requirepass "Jane" x\'\nwrong number of arguments', 'exit code 1'],
-  ])('keeps the number and no data: %s', (output, number) => {
+  ])('includes the error number but no user data: %s', (output, number) => {
     const error = errorOf(output)
     expect(error.message).toContain(number)
     expect(JSON.stringify(error.toData())).not.toContain('Jane')

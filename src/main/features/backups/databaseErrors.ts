@@ -14,7 +14,7 @@ export const COPY_FILES_HINT = 'set the service label swarmdeck.backup=volume to
 export const LOCK_HINT = 'End the transaction that holds the lock, or schedule the backup for another time.'
 const IMAGE_HINT = 'Use an image with the same version and extensions as the one that was backed up.'
 
-/** Causes that lie in the node or the service's mounts, and say nothing about a backup. */
+/** Failures caused by the node or the service's mounts rather than by the backup. */
 const NODE_REASONS = {
   outsideVolume: 'the server keeps its files outside the volume',
   diskFull: 'the disk is full',

@@ -1,38 +1,38 @@
-// What each kind of database is dumped and loaded with: short scripts that run in its own container, where the login is found in
-// the variables of the official images. Swarmdeck does not need to know it.
+// Dump and load scripts for each database type. They run in the database's container and read the credentials
+// from the variables of the official images, so Swarmdeck does not need to know them.
 import { randomBytes } from 'node:crypto'
 import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseTools {
-  /** Writes everything to its standard output, compressed by nobody: a pipe would hide that it failed. */
+  /** Writes the dump to stdout uncompressed, because a pipe to a compressor would hide a failure. */
   readonly dump: string
   /** Ends the dump that has the same `SWARMDECK_DUMP`, and releases its locks in the server. */
   readonly stop: string
   /** A dump that sends nothing for this long is stopped. Only PostgreSQL's tool has a lock timeout of its own. */
   readonly stallTimeoutMs: number
-  /** Whether a dump ends as a whole one does. @param tail its last bytes, at most `tailBytes` */
+  /** Checks for the dump's end marker. @param tail the last bytes of the dump, at most `TAIL_BYTES` */
   readonly isWhole: (tail: Buffer) => boolean
   /** Variables of a new, empty server in a scratch container. */
   readonly env: readonly string[]
-  /** Variables of the service that a new server needs, too, as they decide how its files are laid out. */
+  /** Service variables that a new server inherits, because they determine its file layout. */
   readonly keptEnv: readonly string[]
-  /** Whether the same holds for its arguments. */
+  /** Whether a new server also inherits the service's arguments. */
   readonly keepsArgs: boolean
   /** Options that a new server needs even if it gets no other arguments. */
   readonly keptOptions: readonly string[]
   /** The option that moves the data folder. */
   readonly folderOption: string | null
-  /** Succeeds once the server is up for good: images start one for the set-up first, which takes no connections over TCP. */
+  /** Succeeds once the final server is up. Images first start a setup server, which accepts no TCP connections. */
   readonly ready: string
   /** The server reads the dump from a file when it starts. Otherwise `load` reads it. */
   readonly loadsFile: boolean
-  /** Takes a dump from its standard input, and prints what the server holds then. */
+  /** Loads a dump from stdin and prints a summary of the server's contents. */
   readonly load: string
 }
 
 export const tailBytes = 1000
 
-/** `first A B` prints the value of A, or what is in the file that A_FILE names, else those of B. */
+/** `first A B` prints the value of A or the contents of the file named by A_FILE, and falls back to B. */
 const first = [
   'first() {',
   '  for name in "$@"; do',
@@ -88,7 +88,7 @@ export const REDIS_FILES_SCRIPT = lines(
   'done',
 )
 
-/** Of the superuser of a new server. It stays where the dump brings none, so nobody may guess it. */
+/** Superuser password of a new server. It remains in effect if the dump sets none, so it must be unguessable. */
 const password = randomBytes(18).toString('hex')
 
 /** MariaDB's programs had MySQL's names before version 11. */
@@ -102,7 +102,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
   postgres: {
     dump: lines(
       ...postgresLogin,
-      // A new server is set up with the same superuser: see `forNewServer`.
+      // A new server is set up with the same superuser: see `preparePostgresDump`.
       'echo "-- Superuser: $user"',
       'export PGAPPNAME="$SWARMDECK_DUMP"',
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
@@ -152,7 +152,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       '"$dump" --help 2>/dev/null | grep -q set-gtid-purged && set -- "$@" --set-gtid-purged=OFF',
       'MYSQL_PWD=$(first MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD)',
       '"$client" -uroot -e "DO 1" 2>/dev/null && exec "$dump" -uroot "$@" --all-databases',
-      // Root may have a random password. Then the user of the image's variables dumps what it sees, and itself.
+      // Root may have a random password. In that case, the application user dumps its own database and account.
       'user=$(first MARIADB_USER MYSQL_USER) || exec "$dump" -uroot "$@" --all-databases',
       'MYSQL_PWD=$(first MARIADB_PASSWORD MYSQL_PASSWORD)',
       'name=$(first MARIADB_DATABASE MYSQL_DATABASE) || { echo "root cannot log in, and MYSQL_DATABASE names no database" >&2; exit 1; }',
@@ -182,7 +182,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     load: [
       ...mysqlPrograms,
       mysqlScratch,
-      // The check of MariaDB's image logs in with the password in this file; the dump brings another one.
+      // The MariaDB image's health check logs in with the password in this file, but the dump sets a different one.
       `check=$(sed -n 's/^password=//p' "$SWARMDECK_FOLDER/.my-healthcheck.cnf" 2>/dev/null)`,
       `"$client" -uroot -e "SET GLOBAL max_allowed_packet = ${MAX_PACKET_BYTES}" || exit`,
       '{',
@@ -201,7 +201,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'set -- --archive --port "${SWARMDECK_PORT:-27017}"',
       'user=$(first MONGO_INITDB_ROOT_USERNAME MONGODB_ROOT_USER) || exec mongodump "$@"',
       "password=$(first MONGO_INITDB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD | sed \"s/'/''/g\")",
-      // As an argument it would show in the list of processes.
+      // As an argument, the password would show up in the process list.
       'printf "password: \'%s\'\\n" "$password" |',
       '  mongodump "$@" --config /dev/stdin --username "$user" --authenticationDatabase admin',
     ),
@@ -224,7 +224,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     dump: killable(...redisLogin, 'exec redis-cli --rdb - -p "${SWARMDECK_PORT:-6379}"'),
     stop: KILL_DUMP,
     stallTimeoutMs: 30 * MINUTE_MS,
-    // The end mark, and a checksum of 8 bytes. A server that sends it without a file of its own adds 40 digits, which Redis skips.
+    // An end marker and an 8-byte checksum. A diskless transfer appends 40 hex digits, which Redis ignores.
     isWhole: (tail) =>
       tail.at(-9) === 0xff ||
       (tail.at(-49) === 0xff && /^[\da-f]{40}$/.test(tail.toString('latin1', tail.length - 40))),
@@ -236,7 +236,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ready: 'redis-cli ping | grep -q PONG',
     loadsFile: true,
     load: [
-      // With `appendonly yes`, Redis starts from that file alone, and empty where there is none.
+      // With `appendonly yes`, Redis loads only the append-only file, and starts empty if it is missing.
       'redis-cli config set appendonly yes >/dev/null || exit',
       'while redis-cli info persistence | grep -Eq "aof_rewrite_(in_progress|scheduled):1"; do sleep 0.2; done',
       'redis-cli info persistence | grep -q aof_last_bgrewrite_status:ok || { echo "the append-only file could not be written" >&2; exit 1; }',

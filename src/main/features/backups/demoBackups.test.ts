@@ -1,4 +1,4 @@
-// Backups on the demo swarm through the whole application: made, tested, restored and removed.
+// Creates, tests, restores and removes backups on the demo swarm, through the whole application.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -44,7 +44,7 @@ const newest = (name: string) => {
   return { destination, copy: `lab/${name}/${manifest}`, name }
 }
 
-test('a stack stands for the data that it has when the backup runs', async () => {
+test('resolves a stack to the data it has when the backup runs', async () => {
   const { title, consequences } = await demo.preview({
     kind: 'backup.create',
     sources: [],
@@ -58,7 +58,7 @@ test('a stack stands for the data that it has when the backup runs', async () =>
   ])
 })
 
-test('all data is kept, tested and removed, and what was kept comes back', async () => {
+test('backs up all data, then tests, restores and removes backups', async () => {
   const { consequences } = await demo.preview({ kind: 'backup.create', sources: [], destination })
   expect(consequences.map(({ text }) => text)).toEqual([
     '2 databases are dumped while running: auth_db and shop_cache.',
@@ -75,7 +75,7 @@ test('all data is kept, tested and removed, and what was kept comes back', async
     ['shop_search-index', 'backedUp'],
     ['shop_search-index', 'backedUp'],
   ])
-  // Of what each node keeps, the forecast knows the age of the backup.
+  // The node failure forecast includes the date of each volume's backup.
   const { connectionId, context } = demo
   const node = { connectionId, node: 'demo-node1' }
   const { findings } = await demo.app.handlers.nodes.failure(node, context)
@@ -97,7 +97,7 @@ test('all data is kept, tested and removed, and what was kept comes back', async
     'The backup is loaded into the new volume auth_db-data on demo-node5.',
     'auth_db restarts with the new volume.',
     'auth_db will run on demo-node5 only, where its data is.',
-    'The file of stack auth does not know of this.',
+    'The stack file of auth does not include this change.',
   ])
   const moved = await done({ kind: 'backup.restore', ...newest('auth_db'), into })
   expect(moved.detail).toBe('auth_db-data on demo-node5 holds the backup; auth_db uses it')
@@ -107,13 +107,13 @@ test('all data is kept, tested and removed, and what was kept comes back', async
     into: { kind: 'inPlace' },
   })
   expect(replaced.detail).toMatch(
-    /^monitoring_prometheus holds the backup, and monitoring_prometheus-before-\S+ what was there before$/,
+    /^monitoring_prometheus holds the backup, and monitoring_prometheus-before-\S+ holds the previous data$/,
   )
   await done({ kind: 'backup.remove', copies: [newest('auth_db')] })
   expect((await read()).data[0]).toMatchObject({ name: 'auth_db', copies: [] })
 }, 120_000)
 
-test('what is gone fails with its reason, and keeps no other from being backed up', async () => {
+test('reports missing data as failed and still backs up the rest', async () => {
   const sources = [
     { kind: 'database', service: 'old_db' },
     { kind: 'volume', volume: 'old', node: 'demo-node2' },
@@ -125,14 +125,14 @@ test('what is gone fails with its reason, and keeps no other from being backed u
     destination,
   })
   expect(steps.map((step) => `${step.state}: ${step.detail.replace(/\d.*/, '')}`)).toEqual([
-    'failed: There is no service old_db any more.',
-    'failed: There is no volume old on demo-node',
+    'failed: The service old_db no longer exists.',
+    'failed: The volume old no longer exists on demo-node',
     'done: ',
   ])
   expect([state, error?.message]).toEqual([
     'failed',
     expect.stringMatching(
-      /^There is no service old_db any more\. There is no volume old .* Backed up 1 of 3 items/,
+      /^The service old_db no longer exists\. The volume old no longer exists .* Backed up 1 of 3 items/,
     ),
   ])
 })

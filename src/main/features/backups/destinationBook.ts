@@ -1,4 +1,4 @@
-// Destinations and what was last seen at each, in the database.
+// Stores backup destinations and a cache of their manifests in SQLite.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import {
@@ -12,7 +12,7 @@ import { destinationState } from '../../../shared/model/backupReading.ts'
 import { inStore } from '../../core/store/database.ts'
 import { redactTest } from './manifests.ts'
 
-/** A manifest as it was read; `version` changes with its file. */
+/** A cached manifest. `version` changes whenever its file does. */
 export interface SeenCopy {
   readonly path: string
   readonly version: string
@@ -20,7 +20,7 @@ export interface SeenCopy {
   readonly fileProblem?: FileProblem | undefined
 }
 
-/** A destination, and how it was when it was last asked. */
+/** A destination with the result of its last check. */
 const keptDestination = backupDestination.extend({
   seenAt: destinationState.shape.seenAt.default(null),
   problem: destinationState.shape.problem.default(null),
@@ -29,12 +29,12 @@ const keptDestination = backupDestination.extend({
 })
 export type KeptDestination = z.infer<typeof keptDestination>
 
-/** Every function throws `store.failed` where SQLite does. */
+/** Every method throws `store.failed` if SQLite fails. */
 export interface DestinationBook {
-  /** By name. */
+  /** Sorted by name. */
   list(): KeptDestination[]
   save(destination: KeptDestination): void
-  /** With what was seen there. */
+  /** Also removes the destination's cached manifests. */
   remove(name: string): void
   /** @param folder limits the result to this folder */
   seen(destination: string, folder?: string): SeenCopy[]
@@ -42,7 +42,7 @@ export interface DestinationBook {
   forget(destination: string, paths: readonly string[]): void
   /** Changes whenever another process writes to the database. */
   externalVersion(): number
-  /** Calls `listener` after each change; answers how to stop. */
+  /** Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
 }
 
@@ -76,7 +76,7 @@ export function destinationBook(database: DatabaseSync): DestinationBook {
         Number(database.prepare('PRAGMA data_version').get()?.['data_version']),
       ),
     list: () =>
-      inStore('read the destinations of backups', () =>
+      inStore('read the backup destinations', () =>
         database
           .prepare('SELECT document FROM backup_destinations ORDER BY name')
           .all()
@@ -84,12 +84,12 @@ export function destinationBook(database: DatabaseSync): DestinationBook {
       ),
     save: (destination) =>
       each(
-        'save the destination of backups',
+        'save the backup destination',
         'INSERT INTO backup_destinations (name, document) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET document = excluded.document',
         [[destination.name, JSON.stringify(destination)]],
       ),
     remove: (name) =>
-      each('remove the destination of backups', 'DELETE FROM backup_destinations WHERE name = ?', [[name]]),
+      each('remove the backup destination', 'DELETE FROM backup_destinations WHERE name = ?', [[name]]),
     seen: (destination, folder = '') =>
       inStore('read the list of backups', () =>
         database
@@ -105,7 +105,7 @@ export function destinationBook(database: DatabaseSync): DestinationBook {
       ),
     see: (destination, copies) =>
       each(
-        'note backups',
+        'record backups',
         'INSERT OR REPLACE INTO backup_copies (destination, path, version, document) VALUES (?, ?, ?, ?)',
         copies.map((copy) => [
           destination,
@@ -116,7 +116,7 @@ export function destinationBook(database: DatabaseSync): DestinationBook {
       ),
     forget: (destination, paths) =>
       each(
-        'note removed backups',
+        'record removed backups',
         'DELETE FROM backup_copies WHERE destination = ? AND path = ?',
         paths.map((path) => [destination, path]),
       ),

@@ -30,7 +30,7 @@ const failure = (work: Promise<unknown>) =>
   )
 
 test.each(['NoSuchBucket', 'InvalidAccessKeyId', 'AccessDenied', 'SomethingElse'])(
-  'the S3 error %s names neither address, bucket nor key',
+  'the S3 error %s does not reveal the address, bucket or key',
   async (code) => {
     const body = `<Error><Code>${code}</Code><Message>AKIAKEY may not use acme.vault</Message></Error>`
     const s3 = s3Place(bucket, 'secret', { send: async () => new Response(body, { status: 403 }), tries: 1 })
@@ -47,7 +47,7 @@ test.each(['NoSuchBucket', 'InvalidAccessKeyId', 'AccessDenied', 'SomethingElse'
   },
 )
 
-test('an SSH error of the destination is masked, and one of the node is not', async () => {
+test('masks SSH errors from the destination, but not from the node', async () => {
   const destination = { name: 'nas', place: ssh, encrypted: false }
   const refused = new AppError('ssh.authFailed', 'archivist@127.0.0.2 refused the key.', {
     details: { host: 'acme-nas' },
@@ -80,7 +80,7 @@ test('an SSH error of the destination is masked, and one of the node is not', as
 })
 
 test.each([bucket, ssh])(
-  'viewers and tokens for some clusters see no address of a $kind destination',
+  'hides the address of a $kind destination from viewers and cluster-scoped tokens',
   (place) => {
     const message =
       place.kind === 's3'

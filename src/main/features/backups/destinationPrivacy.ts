@@ -1,5 +1,5 @@
-// Keeps a destination's bucket, access key id, SSH host and user from viewers and from tokens for some clusters.
-// Those can read operations, alerts and the audit log, so errors are masked before they get there.
+// Hides a destination's bucket, access key id, SSH host and user from viewers and cluster-scoped tokens.
+// They can read operations, alerts and the audit log, so errors are masked before they get there.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupDestination, BackupPlace } from '../../../shared/model/backupDestination.ts'
@@ -53,7 +53,7 @@ export function maskError(error: AppError, { name, place }: BackupDestination): 
   return new AppError(error.code, `Destination ${name}: ${message}`, { hint: mask(error.hint) })
 }
 
-/** Opens a place whose errors are masked. @param onError receives each error before it is masked */
+/** Opens storage whose errors are masked. @param onError receives each error before it is masked */
 export async function maskedPlace(
   destination: BackupDestination,
   open: () => Promise<Place>,

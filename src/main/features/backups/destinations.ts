@@ -1,4 +1,4 @@
-// The places where backups are kept: saved by name, each tried before it is saved.
+// Manages named backup destinations. Each destination is tested before it is saved.
 import { randomUUID } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { AppError, assertNever } from '../../../shared/errors.ts'
@@ -27,13 +27,13 @@ interface Parts {
   readonly fetch: typeof fetch
 }
 
-/** Tells the folder of backups from that of a disk that is not mounted. */
+/** Distinguishes the backup folder from the empty mount point of an unmounted disk. */
 export const marker = '.swarmdeck'
 const markerText = 'Backups by Swarmdeck. Without this file, their disk counts as not mounted.\n'
 
 export class Destinations {
   readonly #parts: Parts
-  /** Links that stay open from one backup to the next. */
+  /** SSH connections, which stay open between backups. */
   readonly #hosts = new Map<string, Host>()
 
   constructor(parts: Parts) {
@@ -44,10 +44,10 @@ export class Destinations {
   find(name: string): KeptDestination {
     const found = this.#parts.book.list().find((each) => each.name === name)
     if (found !== undefined) return found
-    throw new AppError('engine.notFound', `There is no destination for backups called ${name}.`)
+    throw new AppError('engine.notFound', `There is no backup destination named ${name}.`)
   }
 
-  /** Errors: `backup.destinationRefused` where it is not there now, `ssh.*`. */
+  /** Errors: `backup.destinationRefused` if the destination is unavailable, `ssh.*`. */
   async open(name: string, signal: AbortSignal): Promise<Place> {
     const { place: where } = this.find(name)
     const place = this.#placeOf(where, this.#kept(name, where), name)
@@ -58,27 +58,29 @@ export class Destinations {
       if (!(error instanceof AppError) || error.code !== 'backup.notFound') throw error
       throw new AppError(
         'backup.destinationRefused',
-        `${where.path} is empty, or another folder than the one that ${name} was: its disk may not be mounted.`,
+        `${where.path} is empty or is not the folder that was set up for ${name}. Its disk may not be mounted.`,
         { hint: 'Mount the disk. If the folder is right, open the destination and save it again.' },
       )
     }
     return place
   }
 
-  /** What encrypts new copies there, and opens those that are encrypted; null where nothing does. */
+  /** Encrypts new backups and decrypts existing ones. Null if no passphrase is stored. */
   passphrase(name: string): string | null {
     return this.#parts.secrets.one(owners.destinationPassphrase(name))
   }
 
   /**
-   * Tries it first: writes, reads and removes a small file. Secrets that are left out stay.
-   * Errors: `input.invalid` at the field that is wrong, `object.name`, `ssh.*`.
+   * Tests the destination first by writing, reading and removing a small file. Omitted secrets are unchanged.
+   * Errors: `input.invalid` with the invalid field, `object.name`, `ssh.*`.
    */
   async save(draft: DestinationDraft, isNew: boolean, signal: AbortSignal): Promise<BackupDestination> {
     const { book, secrets } = this.#parts
     const taken = book.list().find(({ name }) => name.toLowerCase() === draft.name.toLowerCase())
     if (isNew && taken !== undefined)
-      throw new AppError('object.name', `There is a destination called ${taken.name}.`, { field: 'name' })
+      throw new AppError('object.name', `A destination named ${taken.name} already exists.`, {
+        field: 'name',
+      })
     const before = isNew ? null : this.find(draft.name)
     const { place, login } = this.#split(draft, before)
     const passphrase = draft.passphrase ?? null
@@ -106,7 +108,7 @@ export class Destinations {
     book.save({ ...known, seenAt: isAvailable(problem) ? new Date().toISOString() : known.seenAt, problem })
   }
 
-  /** What is kept there stays. */
+  /** Does not delete the backups at the destination. */
   async remove(name: string): Promise<void> {
     const { book, secrets } = this.#parts
     book.remove(this.find(name).name)
@@ -125,7 +127,7 @@ export class Destinations {
     await host?.close()
   }
 
-  /** Takes the secrets out. Those that are kept are used again only for the same login at the same address. */
+  /** Stored secrets are reused only for the same account at the same address. */
   #split(
     { name, place, secretKey }: DestinationDraft,
     before: BackupDestination | null,
@@ -163,7 +165,7 @@ export class Destinations {
     return place.kind === 'ssh' ? secrets.of(owner, place.endpoint) : { hops: [secrets.one(owner)] }
   }
 
-  /** @param name under which its link stays open */
+  /** @param name the key under which the SSH connection is cached */
   #placeOf(where: BackupPlace, login: EndpointSecrets, name: string, isTrial = false): Place {
     const { openHost, homeDir, fetch: send } = this.#parts
     switch (where.kind) {
@@ -171,9 +173,9 @@ export class Destinations {
         return folderPlace(expandPath(where.path, homeDir))
       case 's3': {
         const [secretKey = null] = login.hops
-        // Whoever waits beside a form is told at once.
+        // A test does not retry, because the user is waiting for the form.
         if (secretKey !== null) return s3Place(where, secretKey, { send, tries: isTrial ? 1 : 4 })
-        throw new AppError('backup.destinationRefused', `The secret key of ${where.bucket} is not kept.`, {
+        throw new AppError('backup.destinationRefused', `No secret key is stored for ${where.bucket}.`, {
           hint: 'Open the destination and enter its secret key again.',
         })
       }
@@ -197,18 +199,21 @@ export class Destinations {
     const path = `swarmdeck-test/${name}`
     try {
       const place = this.#placeOf(where, login, name, true)
-      // Before anything is written: some servers would make a missing bucket.
+      // List first, because some servers create a missing bucket on the first write.
       await place.list('swarmdeck-test', signal)
       await place.write(path, textOf(name), signal)
       const files = await place.list('swarmdeck-test', signal)
       const read = await buffer(place.read(path, signal))
       await place.remove([path], signal)
       if (read.toString() !== name || !files.some((file) => file.path === path))
-        throw new AppError('backup.destinationRefused', 'What was written there is not what is read back.')
+        throw new AppError(
+          'backup.destinationRefused',
+          'A test file was written to the destination, but could not be read back correctly.',
+        )
       if (newPassphrase !== null && !(await opensExistingBackups(place, newPassphrase, signal)))
         throw new AppError(
           'input.invalid',
-          'This passphrase does not open the encrypted backups that are already there.',
+          'This passphrase does not decrypt the existing backups at this destination.',
           {
             field: 'passphrase',
             hint: 'Enter their passphrase. To use a new one, choose another folder.',

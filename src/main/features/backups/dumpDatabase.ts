@@ -15,7 +15,7 @@ interface DumpOptions extends DatabaseContainer {
 }
 
 /**
- * Throws at the end unless the dump is complete. If it is canceled or no longer read, it also ends in the server.
+ * Throws at the end if the dump is incomplete. If it is canceled or no longer read, it is also stopped in the server.
  * Errors: `host.commandFailed`, `terminal.noShell`, `link.lost`.
  */
 export async function* dumpDatabase(
@@ -74,7 +74,7 @@ export async function* superviseDump(
       return await running.next()
     } catch (error) {
       if (!stalled.signal.aborted) throw error
-      const message = `The dump of ${name} sent no data for ${stallTimeoutMs / 60_000} minutes, probably because it waits for a lock.`
+      const message = `The dump of ${name} sent no data for ${stallTimeoutMs / 60_000} minutes, probably because it is waiting for a lock.`
       throw new AppError('host.commandFailed', message, { hint: LOCK_HINT })
     } finally {
       clearTimeout(timer)

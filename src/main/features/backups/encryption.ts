@@ -1,4 +1,5 @@
-// Encrypts copies by the age format, as `age -d` reads them: in a thread of its own, since it costs some 10 s of CPU a gigabyte.
+// Encrypts backups in the age format, so `age -d` can read them. This runs in a worker thread because it takes
+// about 10 s of CPU time per gigabyte.
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { ReadableStream } from 'node:stream/web'
@@ -10,7 +11,8 @@ import { Passage } from './packing.ts'
 type Bytes = AsyncIterable<Uint8Array>
 
 /**
- * Throws what `data` throws. @param refused makes the error for data that this passphrase does not open, or that is damaged
+ * Rethrows errors from `data`.
+ * @param toError creates the error for a wrong passphrase or damaged data
  */
 export async function* crypted(
   way: 'encrypt' | 'decrypt',
@@ -22,7 +24,7 @@ export async function* crypted(
   signal.throwIfAborted()
   const thread = new Worker(threadFile('ageWorker', join(import.meta.dirname, 'ageWorker.ts')))
   const ended = once(thread, 'exit').then(() => {
-    throw new Error('The thread that encrypts backups has ended.')
+    throw new Error('The backup encryption thread exited.')
   })
   const whileRunning = raceAgainst(ended)
   const stop = (): void => void thread.terminate()
@@ -30,7 +32,7 @@ export async function* crypted(
   const passage = new Passage()
   const pieces = passage.over(data)
   const own = async function* (): AsyncGenerator<Uint8Array> {
-    // A piece of a larger buffer would take all of that along.
+    // Posting a view of a larger buffer would copy the whole buffer.
     for await (const piece of pieces)
       yield piece.length === piece.buffer.byteLength ? piece : new Uint8Array(piece)
   }
@@ -55,7 +57,7 @@ export async function* crypted(
   } finally {
     signal.removeEventListener('abort', stop)
     await thread.terminate()
-    // The thread no longer says that it wants no more.
+    // A terminated worker cannot cancel the stream, so it is closed here.
     copied.return(undefined).catch(() => {})
   }
 }

@@ -17,8 +17,8 @@ function found(...args: Parameters<typeof inventory>) {
 const names = (...args: Parameters<typeof inventory>): string[] =>
   found(...args).map(({ kind, name, node }) => `${kind} ${name} ${node}`)
 
-describe('the data of a cluster', () => {
-  it('is each database once, without its own volume, and each volume in use', () => {
+describe('findData', () => {
+  it('lists each database once, without its data volume, and each volume in use', () => {
     const data = found(
       [
         service('db', ['pgdata:/var/lib/postgresql/data', 'exports:/exports'], {
@@ -66,7 +66,7 @@ describe('the data of a cluster', () => {
     expect(names(services, volumes)).toEqual(['postgres db node1', 'volume data node2'])
   })
 
-  it('is where it is used now, not where a task left it', () => {
+  it('ignores stale volumes that a task left on another node', () => {
     const on = [volume('uploads', 'node1', ['web']), volume('uploads', 'node2', [], exited('web'))]
     const services = [service('web', ['uploads:/data'])]
     expect(found(services, on).map(({ node }) => node)).toEqual(['node1'])
@@ -74,7 +74,7 @@ describe('the data of a cluster', () => {
     expect(found(services, stopped).map(({ node }) => node)).toEqual(['node1', 'node2'])
   })
 
-  it('is that of containers, too, and of a share once', () => {
+  it('includes volumes of standalone containers, and lists a share once', () => {
     const nfs = { options: NFS_OPTIONS }
     const volumes = [
       volume('compose_data', 'node1', [], exited(null)),
@@ -87,12 +87,12 @@ describe('the data of a cluster', () => {
     ])
   })
 
-  it('is not the volume that a restore is filling', () => {
+  it('ignores a volume that a restore is writing to', () => {
     const users = [{ container: 'c1', name: scratchName(), service: null, running: true }]
     expect(found([], [volume('db-before', 'node1', [], { users })])).toEqual([])
   })
 
-  it('is excluded by a label of the volume, or of all services that use it', () => {
+  it('marks data as excluded if the volume or all of its services have the label', () => {
     const data = found(
       [
         service('web', ['cache:/cache', 'shared:/shared'], off),

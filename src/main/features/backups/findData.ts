@@ -10,7 +10,7 @@ import { shareOf } from './identity.ts'
 import { isScratch } from './scratch.ts'
 
 export interface DataReading {
-  /** Nodes that cannot be asked are named with the reason: what they hold may be missing. */
+  /** Unreachable nodes are listed with their error. Their volumes may be missing from `data`. */
   readonly nodes: readonly NodeReading[]
   readonly data: readonly ClusterData[]
   readonly unsupported: readonly UnsupportedMount[]
@@ -29,7 +29,7 @@ export type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes'>
 
 export const isExcluded = ({ labels }: Pick<Service, 'labels'>): boolean => labels[backupLabel] === 'false'
 
-/** Databases first, each group by name. */
+/** Returns databases, then volumes, each sorted by name. */
 export function findData(state: SwarmObjects, volumes: readonly Volume[]): ClusterData[] {
   const databases = [...state.services.values()].flatMap((service) =>
     service.database?.dumped === true ? [databaseData(service, service.database.kind, state, volumes)] : [],
@@ -117,7 +117,7 @@ export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjec
   }
 }
 
-/** A container that no service made: started again, it goes on with its data. */
+/** A standalone container reuses its data when it is restarted. */
 const isOwn = (user: NodeVolume['users'][number]): boolean => user.service === null && !isScratch(user)
 
 /** A share has the same files on every node. */
@@ -126,7 +126,7 @@ function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVol
   return share === null || all.findIndex((each) => shareAt(each) === share) === index
 }
 
-/** Its host name, so that a rule goes on when the machine is set up anew; its id where two nodes have the name. */
+/** Prefers the hostname, so that rules survive a rebuild of the node. Uses the id if the hostname is not unique. */
 const referenceTo = ({ nodeId, hostname }: NodeVolume, nodes: SwarmObjects['nodes']): string =>
   [...nodes.values()].filter((node) => node.hostname === hostname).length === 1 ? hostname : nodeId
 

@@ -1,4 +1,5 @@
-// What follows each new backup: a restore test if one is due, then retention. In this order, a backup that fails its test replaces nothing.
+// Runs after each new backup: a restore test if one is due, then retention. This order ensures that a backup
+// that fails its test never replaces an older one.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
@@ -25,7 +26,7 @@ export function isTestDue(
   return Date.parse(copy.createdAt) - Date.parse(last.at) >= everyDays * DAY_MS - TEST_MARGIN_MS
 }
 
-/** @returns clauses for the step's detail. Errors: those of a restore test. */
+/** Returns notes for the step's detail. Throws if the restore test fails. */
 export async function* finishBackup(
   copy: KeptCopy,
   { keep, testEveryDays }: Pick<ActionOf<'backup.create'>, 'keep' | 'testEveryDays'>,

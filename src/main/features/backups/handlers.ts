@@ -1,4 +1,4 @@
-// The data of a cluster with its backups, and the destinations. Their changes are written to the audit log.
+// Handlers for a cluster's backups and for destinations. Changes are written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupsReading, DestinationState } from '../../../shared/model/backupReading.ts'
@@ -29,7 +29,7 @@ interface Parts {
   readonly copies: BackupStore
   readonly log: Log
   readonly rules: (connectionId: string) => readonly BackupRule[]
-  /** Names of the rules that back up to it, of all clusters. */
+  /** Names of the rules, in any cluster, that back up to the destination. */
   readonly rulesTo: (destination: string) => readonly string[]
 }
 
@@ -88,7 +88,7 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
       const state = await clusters.get(connectionId).feed.synced(signal)
       const asked = new Map(
         book.list().map((each) => {
-          // How it went is noted with the destination.
+          // The result is recorded on the destination.
           const listed = copies.list(each.name, signal).then(
             () => each.name,
             () => each.name,
@@ -157,12 +157,7 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
     destinations: async (_, { caller }) => states(caller),
     saveDestination: async ({ isNew, ...draft }, { signal, caller }) => {
       const saved = await destinations.save(draft, isNew, signal)
-      record(
-        caller,
-        'destination.save',
-        saved.name,
-        `${isNew ? 'added' : 'changed'} the destination for backups`,
-      )
+      record(caller, 'destination.save', saved.name, `${isNew ? 'added' : 'changed'} the backup destination`)
       return saved
     },
     removeDestination: async ({ name }, { caller }) => {
@@ -176,7 +171,12 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
           },
         )
       await destinations.remove(name)
-      record(caller, 'destination.remove', name, 'removed the destination for backups; its copies stay there')
+      record(
+        caller,
+        'destination.remove',
+        name,
+        'removed the backup destination; its backups were not deleted',
+      )
     },
   }
 }

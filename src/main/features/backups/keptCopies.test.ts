@@ -1,4 +1,4 @@
-// Copies in a folder: their files, what stays of a copy that breaks off, and which ones are kept.
+// Backups in a local folder: file layout, cleanup after interruptions, and retention.
 import { randomBytes } from 'node:crypto'
 import {
   existsSync,
@@ -87,7 +87,7 @@ const nextDay = (): void => {
   now = new Date(now.getTime() + 24 * 60 * 60_000)
 }
 
-test('keeps a copy that zstd unpacks and that is read back as it was given', async () => {
+test('stores a backup as zstd and reads it back unchanged', async () => {
   const data = randomBytes(5_000_000)
   const copy = await copies.add('nas', volume, pieces(data.subarray(0, 10), data.subarray(10)), signal)
 
@@ -102,7 +102,7 @@ test('keeps a copy that zstd unpacks and that is read back as it was given', asy
   expect(await copies.list('nas', signal)).toEqual([{ ...copy, tested }])
 })
 
-test('encrypts where the destination asks for it, and opens that with its passphrase only', async () => {
+test('encrypts if the destination has a passphrase, and decrypts only with that passphrase', async () => {
   const place = { kind: 'folder', path: folder } as const
   await destinations.save({ name: 'safe', place, passphrase: 'correct horse' }, true, signal)
   await destinations.save({ name: 'other', place, passphrase: 'wrong horse' }, true, signal)
@@ -133,7 +133,7 @@ test('encrypts where the destination asks for it, and opens that with its passph
   await destinations.save({ name: 'again', place, passphrase: 'correct horse' }, true, signal)
 }, 300_000)
 
-test('keeps nothing of data that breaks off, is stopped, or finds no folder', async () => {
+test('leaves no files if the source fails, the backup is canceled or the folder is missing', async () => {
   async function* broken(): AsyncIterable<Uint8Array> {
     yield randomBytes(1_000_000)
     throw new Error('the link broke')
@@ -156,7 +156,7 @@ test('keeps nothing of data that breaks off, is stopped, or finds no folder', as
   })
 })
 
-test('says so when a copy is not what was written', async () => {
+test('reports a damaged backup', async () => {
   const copy = await copies.add('nas', volume, pieces(randomBytes(500_000)), signal)
   const file = join(folder, 'prod_eu/shop_uploads', copy.file)
   const whole = readFileSync(file)
@@ -177,7 +177,7 @@ test('stores a stream that is already compressed as it is', async () => {
   expect((await buffer(copies.read(copy, signal))).toString()).toBe('from the node')
 })
 
-test('lists a missing or cut file as such, until it is back', async () => {
+test('flags a missing or truncated file until it is repaired', async () => {
   const copy = await copies.add('nas', volume, pieces(randomBytes(5000)), signal)
   const whole = readFileSync(dataFile(copy))
   const problems = async () =>
@@ -263,7 +263,7 @@ test('a test that finds nothing marks the backup as empty', async () => {
   expect(store.known()[0]?.empty).toBe(true)
 })
 
-test('two swarms of one name write at the same time, and neither prunes or reaches the other', async () => {
+test('two swarms with the same name write concurrently and cannot prune or access the backups of the other', async () => {
   const access = {
     id: 't',
     role: 'operator',
@@ -285,7 +285,7 @@ test('two swarms of one name write at the same time, and neither prunes or reach
     await expect(attempt()).rejects.toMatchObject({ code: 'access.denied' })
 })
 
-test('prunes what the preview listed, also from before a rename, and a manual backup only if asked', async () => {
+test('prunes the previewed backups, including those from before a rename, and manual backups only on request', async () => {
   const rule = copiesFor('swarm1', { ruleId: 'nightly' })
   const ofRule = await rule.add('nas', volume, pieces('rule'), signal)
   const otherNode = await copies.add('nas', { ...volume, node: 'node5' }, pieces('other'), signal)
@@ -302,7 +302,7 @@ test('prunes what the preview listed, also from before a rename, and a manual ba
   expect(new Set(await renamed.listOwn('nas', signal))).toEqual(new Set([added, ofRule, otherNode]))
 })
 
-test('removes what an interrupted backup left, and no other file', async () => {
+test('removes the leftovers of an interrupted backup, and no other file', async () => {
   await copies.add('nas', volume, pieces('1'), signal)
   const left = join(folder, 'prod_eu/shop_uploads/2026-12-20T030000Z.tar.zst.part')
   writeFileSync(left, 'half')
@@ -369,7 +369,7 @@ test('reports an unreadable manifest until it is repaired, keeps its data, and c
   expect((await buffer(copies.read(copy, signal))).toString()).toBe('1')
 })
 
-test('does not report a JSON file that has no backup data beside it', async () => {
+test('does not report a JSON file that has no matching data file', async () => {
   await copies.add('nas', volume, pieces('1'), signal)
   for (const name of ['notes.json', '2026-01-01T030000Z.json'])
     writeFileSync(join(folder, 'prod_eu/shop_uploads', name), '{}')
@@ -378,7 +378,7 @@ test('does not report a JSON file that has no backup data beside it', async () =
 })
 
 test.each([
-  ['a volume and a database of one name', () => store, 'postgres'],
+  ['a volume and a database with the same name', () => store, 'postgres'],
   ['two processes', () => openStore(), 'volume'],
 ] as const)('keeps both backups that %s start in the same second', async (_, otherStore, kind) => {
   const copy = { ...volume, swarmId: 'swarm1', dataId: 'first' }

@@ -1,5 +1,5 @@
-// Stores backups as files that can be restored without Swarmdeck: CLUSTER/NAME/2026-12-23T030000Z-RANDOM.tar.zst, and beside each its
-// manifest (`….json`), which is written last. Data without a manifest is not a backup.
+// Stores backups as files that can be restored without Swarmdeck: CLUSTER/NAME/2026-12-23T030000Z-RANDOM.tar.zst.
+// Each file has a manifest (`….json`) next to it, which is written last. Data without a manifest is not a backup.
 import { createHash, randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupManifest, DataKind } from '../../../shared/model/backup.ts'
@@ -37,7 +37,7 @@ interface Deps {
 interface Scan {
   readonly files: readonly PlacedFile[]
   readonly copies: KeptCopy[]
-  /** The paths of manifests that cannot be parsed. A JSON file without a data file beside it is not counted. */
+  /** The paths of manifests that cannot be parsed. A JSON file without a data file next to it is not counted. */
   readonly unreadable: readonly string[]
 }
 
@@ -69,9 +69,9 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
       () => destinations.open(name, signal),
       (error) => {
         if (signal.aborted || !/^(?:backup\.destination|ssh\.|host\.)/.test(error.code)) return
-        // The next successful listing clears the note, even if writes still fail.
+        // The next successful listing clears the problem, even if writes still fail.
         if (destinations.find(name).problem?.message !== error.message)
-          log('warn', 'A destination for backups cannot be used', { destination: name, error: error.message })
+          log('warn', 'A backup destination is unavailable', { destination: name, error: error.message })
         destinations.note(name, error)
       },
     )
@@ -79,7 +79,7 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
   const passphraseOf = (destination: string): string => {
     const passphrase = destinations.passphrase(destination)
     if (passphrase !== null) return passphrase
-    throw new AppError('backup.destinationRefused', `The passphrase of ${destination} is not kept.`, {
+    throw new AppError('backup.destinationRefused', `No passphrase is stored for ${destination}.`, {
       hint: 'Open the destination and enter its passphrase again.',
     })
   }
@@ -134,7 +134,7 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
       } catch (error) {
         if (!(error instanceof AppError) || !['backup.damaged', 'backup.notFound'].includes(error.code))
           throw error
-        log('warn', 'A manifest of a backup cannot be read', { path, error: error.message })
+        log('warn', 'A backup manifest cannot be read', { path, error: error.message })
         if (error.code === 'backup.damaged') damaged.add(path)
         return []
       }
@@ -258,14 +258,18 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
       const hash = createHash('sha256')
       const given = new Passage()
       const damaged = (cause?: unknown): AppError =>
-        new AppError('backup.damaged', `${dataPath(path, manifest)} is not what was written.`, { cause })
+        new AppError(
+          'backup.damaged',
+          `${dataPath(path, manifest)} is damaged: its contents have changed since it was written.`,
+          { cause },
+        )
       const shut = (cause: unknown): AppError =>
         isWrongPassphrase(cause)
           ? new AppError(
               'backup.destinationRefused',
-              `The passphrase of ${destination} does not open this backup.`,
+              `The passphrase of ${destination} does not decrypt this backup.`,
               {
-                hint: 'Add its place as another destination, with the passphrase of that time.',
+                hint: 'Add the same location as another destination, with the passphrase that was used for this backup.',
               },
             )
           : damaged(cause)

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { explainLoadError, summarizeArchive, type ArchiveSummary } from './loadCopy.ts'
 
-it('counts every file of an archive that arrives in one piece, and picks files to verify', async () => {
+it('counts every file of an archive that arrives in one chunk, and picks files to verify', async () => {
   const tar = pack()
   tar.entry({ name: 'volume/', type: 'directory' })
   for (let number = 0; number < 200; number += 1)
@@ -25,13 +25,13 @@ it('counts every file of an archive that arrives in one piece, and picks files t
   ])
 })
 
-it('passes on data that is not an archive, so that the engine reports it', async () => {
+it('passes an invalid archive through, so that Docker reports it', async () => {
   const pieces = [Buffer.alloc(100_000, 'x'), Buffer.alloc(100_000, 'y')]
   const passedOn = await buffer(summarizeArchive(Readable.from(pieces), { count: 0, samples: new Map() }))
   expect(passedOn).toHaveLength(200_000)
 })
 
-it('reports a full disk without the engine’s message, and not as a fault of the backup', () => {
+it('reports a full disk without quoting Docker or blaming the backup', () => {
   const full = new AppError('host.commandFailed', 'write /volume/payroll.pdf: no space left on device')
   const explained = explainLoadError(full, { bytes: 2 ** 20 }, false)
   expect(explained).toMatchObject({ code: 'operation.failed' })

@@ -43,7 +43,7 @@ export interface LoadTarget {
 }
 
 export interface Loaded {
-  /** As in `3 databases, 42 tables`. */
+  /** For example, `3 databases, 42 tables`. */
   readonly holds: string
   readonly expected: readonly ExpectedFile[]
 }
@@ -52,7 +52,7 @@ type LoadTools = Pick<BackupTools, 'copies' | 'logins'>
 
 const REMOVE_TIMEOUT_MS = 20_000
 
-/** @param target null for a test. Errors: those of the backup, its server and the engine */
+/** Rethrows errors from the backup, the database server and Docker. @param target null for a test */
 export async function* loadCopy(
   host: Host,
   { copy, server }: Loading,
@@ -87,7 +87,7 @@ export async function* loadCopy(
   }
 }
 
-/** These failures are the target's, so their code must not mark the backup as damaged. */
+/** The target causes these failures, so their code must not mark the backup as damaged. */
 export function explainLoadError(
   error: unknown,
   { bytes }: Pick<KeptCopy, 'bytes'>,
@@ -131,7 +131,7 @@ export interface ArchiveSummary {
   readonly samples: Map<'first' | 'largest' | 'last', ExpectedFile>
 }
 
-/** Passes the archive on. The summary is complete when the generator ends. */
+/** Passes the archive through unchanged. The summary is complete when the generator ends. */
 export async function* summarizeArchive(
   archive: AsyncIterable<Uint8Array>,
   summary: ArchiveSummary,
@@ -151,7 +151,7 @@ export async function* summarizeArchive(
     entry.on('end', next)
     entry.resume()
   })
-  // The engine reports an invalid archive.
+  // Docker reports an invalid archive.
   tar.on('error', () => {})
   let wake = (): void => {}
   const nextEvent = (): Promise<void> => new Promise((resolve) => (wake = resolve))

@@ -1,4 +1,5 @@
-// Loads a dump into a new server, which runs without network in a container of its own: to test a backup, or to fill a volume.
+// Loads a dump into a new database server in a temporary container without a network, either to test a backup
+// or to fill a volume.
 import { z } from 'zod'
 import {
   commandWords,
@@ -27,9 +28,9 @@ import { putFiles } from './volumeFiles.ts'
 export interface NewServer {
   readonly kind: DatabaseKind
   readonly image: string
-  /** What the server writes to; null: what goes with its container. */
+  /** The data volume. If null, the data is discarded with the container. */
   readonly volume: { readonly name: string; readonly folder: string } | null
-  /** As its service has them. */
+  /** The environment of the database's service. */
   readonly env: readonly string[]
   /** Its entrypoint, if the service sets one, and its arguments. */
   readonly args: readonly string[]
@@ -43,7 +44,7 @@ interface Dump {
 
 const startingMs = 5 * 60_000
 const everyMs = 500
-/** A large server writes for long before it ends; seconds. */
+/** A large database can take a long time to flush its data on shutdown. */
 const stopping = 300
 const removingMs = 60_000
 /** Parallel index builds need more than Docker's 64 MiB. */
@@ -54,8 +55,9 @@ const CHECK_MARKER =
   '[ -e "$SWARMDECK_FOLDER/$SWARMDECK_MARKER" ] || { echo "swarmdeck: no data files" >&2; exit 1; }'
 
 /**
- * @returns what the server holds, as in `3 databases, 42 tables`
- * Errors: `host.commandFailed`, `operation.failed` if the node is the cause, `engine.conflict` if the data would not end up in the volume, `image.unresolved`, what `dump.data` throws
+ * Errors: `host.commandFailed`, `operation.failed` if the node is the cause, `engine.conflict` if the data would
+ * not end up in the volume, `image.unresolved`, and any error from `dump.data`.
+ * @returns a summary of the loaded data, such as `3 databases, 42 tables`
  */
 export async function loadDatabase(
   engine: Engine,
@@ -66,7 +68,7 @@ export async function loadDatabase(
 ): Promise<string> {
   const { kind, image, volume, user } = server
   const tools = databaseTools[kind]
-  const about = `a new server of ${image}`
+  const about = `a temporary ${image} server`
   const { superuser, data } =
     kind === 'postgres' ? await forNewServer(dump.data) : { superuser: null, data: dump.data }
   const { Env, ...command } = serverSettings(server)
@@ -75,7 +77,7 @@ export async function loadDatabase(
     Env: [...tools.env, ...Env, ...(superuser === null ? [] : [`POSTGRES_USER=${superuser}`])],
     ...command,
     ...(user === null ? {} : { User: user }),
-    // Its log comes as plain text then.
+    // With a TTY, Docker returns the log as plain text.
     Tty: true,
     Labels: scratchLabels(),
     Healthcheck: { Test: ['NONE'] },
@@ -98,7 +100,7 @@ export async function loadDatabase(
     if (volume !== null && holder !== undefined && holder?.volume !== volume.name)
       throw new AppError(
         'engine.conflict',
-        `${image} keeps its data in ${folder}, which a volume at ${volume.folder} does not hold.`,
+        `${image} stores its data in ${folder}, which is not in the volume mounted at ${volume.folder}.`,
         { hint: `Mount the volume of the service at ${holder?.target ?? folder}, then try again.` },
       )
     if (tools.loadsFile) {
@@ -132,7 +134,7 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
   readonly WorkingDir?: string
 } {
   const { keptEnv, keepsArgs, keptOptions, folderOption } = databaseTools[kind]
-  // Without a volume, the image's own data folder does as well.
+  // Without a volume, the image's default data folder is fine.
   const names = volume === null || folderOption === null ? keptOptions : [...keptOptions, folderOption]
   const pickOptions = (words: readonly string[]): string[] =>
     names.flatMap((name) => {
@@ -153,9 +155,9 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
       return options.length === 0 ? [] : [`${name}=${options.join(' ')}`]
     }),
   ]
-  // Arguments that name files or variables refer to some that the new server lacks.
+  // Arguments with paths or variables refer to things that do not exist in the new container.
   const Cmd = keepsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
-  // Redis' entrypoint hands only its working directory to the server's user.
+  // The Redis entrypoint gives the server's user ownership of the working directory only.
   const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
   return {
     Env,
@@ -186,7 +188,11 @@ async function untilReady(
       const request = { method: 'GET', path: `/containers/${id}/logs`, query, about } as const
       const log = await engineRequest(engine, request, signal)
       const output = Buffer.isBuffer(log) ? log.toString() : ''
-      throw loadError('A new server did not start', { code: State.ExitCode, output }, FAILURE_HINT)
+      throw loadError(
+        'The temporary database server did not start',
+        { code: State.ExitCode, output },
+        FAILURE_HINT,
+      )
     }
     try {
       const { code, stderr } = await execIn(engine, id, ['sh', '-c', ready], { signal, env })
@@ -200,7 +206,7 @@ async function untilReady(
     signal.throwIfAborted()
   }
   const { message, hint } = databaseError(
-    `A new server did not start within ${startingMs / 60_000} minutes`,
+    `The temporary database server did not start within ${startingMs / 60_000} minutes`,
     failure,
     FAILURE_HINT,
   )
@@ -208,8 +214,8 @@ async function untilReady(
 }
 
 /**
- * The dump of PostgreSQL says first who its superuser is. A new server is set up with that one, so the line that would create it again goes.
- * Roles come before all data.
+ * The first line of a PostgreSQL dump names its superuser. The new server is initialized with that user, so its
+ * CREATE ROLE statement is removed. Roles come before all data in the dump.
  */
 export async function forNewServer(
   dump: AsyncIterable<Uint8Array>,
@@ -219,7 +225,7 @@ export async function forNewServer(
   while (!head.includes('\n\\connect ')) {
     const next = await pieces.next()
     if (next.done === true) break
-    // One character a byte
+    // latin1 maps each byte to one character.
     head += Buffer.from(next.value).toString('latin1')
   }
   const name = /^-- Superuser: (.+)\n/.exec(head)?.[1] ?? 'postgres'

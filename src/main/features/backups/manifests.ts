@@ -29,7 +29,7 @@ export function writeManifest(
   return place.write(path, text(), signal)
 }
 
-/** Errors: `backup.notFound`, `backup.damaged`, those of the place. */
+/** Errors: `backup.notFound`, `backup.damaged`, and any storage error. */
 export async function readManifest(place: Place, path: string, signal: AbortSignal): Promise<BackupManifest> {
   if (!isManifestPath(path) || path.split('/').some((part) => part === '..'))
     throw new AppError('backup.notFound', `${path} is not the manifest of a backup.`)
@@ -45,7 +45,7 @@ export async function readManifest(place: Place, path: string, signal: AbortSign
     // TextDecoder drops a byte order mark, which some editors add.
     const manifest = backupManifest.parse(JSON.parse(new TextDecoder().decode(Buffer.concat(pieces))))
     if (DATA_NAME.test(manifest.file)) return redactTest(manifest)
-    throw new Error('it names no data')
+    throw new Error('the manifest does not name a valid data file')
   } catch (error) {
     throw new AppError('backup.damaged', `${path} is not a manifest that this version can read.`, {
       cause: error,
@@ -76,13 +76,13 @@ export function redactTest(manifest: BackupManifest): BackupManifest {
   return { ...untested, tested: { ...tested, detail: LOAD_FAILED } }
 }
 
-/** @param holds a summary from `loadCopy`, as in `1 database, 0 tables` */
+/** @param summary from `loadBackup`, such as `1 database, 0 tables` */
 export const holdsNothing = (holds: string): boolean =>
   /(?:^|, )0 (?:files|tables|documents|keys)\b/.test(holds)
 
 export const isWrongPassphrase = (cause: unknown): boolean => String(cause).includes('no identity matched')
 
-/** True if the passphrase opens an existing backup, or if there is no readable encrypted backup to try it on. */
+/** True if the passphrase decrypts an existing backup, or if there is no readable encrypted backup to try it on. */
 export async function opensExistingBackups(
   place: Place,
   passphrase: string,

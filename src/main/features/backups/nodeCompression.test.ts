@@ -1,4 +1,4 @@
-// Runs the node's scripts in this machine's shell, with a fake `docker`. The engine's API is a fake, too.
+// Runs the node's scripts in the local shell, with a fake `docker` command and a fake Docker API.
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -81,14 +81,14 @@ describe.skipIf(isWindows)('compression on the node', () => {
     await expect(read('zstd')).rejects.toMatchObject({ code: 'host.commandFailed' })
   })
 
-  it('fails if the archive is cut off, although both programs succeed', async () => {
+  it('fails if the archive is truncated, although both programs succeed', async () => {
     program('docker', 'head -c 2097152 archive')
     await expect(read('gzip')).rejects.toMatchObject({ code: 'engine.conflict' })
   })
 
   it.each([
     ['corrupt', (packed: Buffer) => Buffer.concat([Buffer.from('noise'), packed])],
-    ['cut off', (packed: Buffer) => packed.subarray(0, 2 ** 21)],
+    ['truncated', (packed: Buffer) => packed.subarray(0, 2 ** 21)],
   ])('fails if the compressed stream is %s', async (_, damage) => {
     fakeZstd(damage(zstdCompressSync(archive)))
     const options = { volume: 'data', compressor: { shell, format: 'zstd' }, onBytes: () => {} } as const

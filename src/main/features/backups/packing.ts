@@ -1,4 +1,4 @@
-// How copies are written: compressed as `zstd -d` reads them. Node does that in threads of its own.
+// Stream helpers for zstd compression, compatible with `zstd -d`. Node runs zlib in its thread pool.
 import type { Hash } from 'node:crypto'
 import { addAbortSignal, type Transform } from 'node:stream'
 import { finished, pipeline } from 'node:stream/promises'
@@ -7,9 +7,9 @@ import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
 
-/** SSH delivers 32 KB at a time, and zlib waits for a thread for each piece. */
+/** SSH delivers 32 KB at a time, and zlib waits for a thread for each chunk. */
 const PIECE_BYTES = 2 ** 20
-/** Slow data is passed on in smaller pieces, so that progress stays visible. */
+/** A slow stream is flushed in smaller chunks, so that progress stays visible. */
 const MAX_PIECE_AGE_MS = 500
 
 export const compressed = (data: Bytes, signal: AbortSignal): Bytes =>
@@ -67,7 +67,7 @@ export async function* inLargePieces(data: Bytes): AsyncGenerator<Uint8Array> {
 
 async function* through(data: Bytes, transform: Transform, signal: AbortSignal): Bytes {
   const fed = pipeline(data, transform, { signal })
-  // Whoever reads hears of it
+  // The reader gets the error from the transform.
   fed.catch(() => {})
   try {
     yield* transform
@@ -78,11 +78,11 @@ async function* through(data: Bytes, transform: Transform, signal: AbortSignal):
   await fed
 }
 
-/** What is known of data that passes by. */
+/** Records the size, hash and error of a stream. */
 export class Passage {
   readonly #hash: Hash | null
   bytes = 0
-  /** What the data threw: a link or a thread that it goes through may hand on something else. */
+  /** The source's original error. A connection or worker thread downstream may replace it with another. */
   thrown: { readonly error: unknown } | null = null
 
   constructor(hash: Hash | null = null) {

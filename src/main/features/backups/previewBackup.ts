@@ -1,4 +1,3 @@
-// What a backup would do, before it does it.
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
@@ -72,7 +71,7 @@ function describeProblem(item: BackupItem): Consequence[] {
   if (item.kind === 'volume')
     return item.abandoned === undefined
       ? []
-      : [consequence('warn', item.abandoned.message, 'A rule that names this volume fails.')]
+      : [consequence('warn', item.abandoned.message, 'A backup rule that includes this volume will fail.')]
   const { hiddenMount = null, whyNoMount = null } = item.service.database ?? {}
   return hiddenMount === null
     ? []
@@ -112,7 +111,7 @@ function describeInterruptions(
       'stopped',
       'Afterward, the same replicas start on the nodes that hold their data.',
     ),
-    ...during(groups.pause, 'paused', `${pauseReason}Requests wait that long.`),
+    ...during(groups.pause, 'paused', `${pauseReason}Requests are delayed until the copy finishes.`),
     ...(running.length === 0
       ? []
       : [
@@ -128,7 +127,7 @@ function describeInterruptions(
 const dataIdsOf = (items: readonly BackupItem[]): string[] =>
   items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
 
-/** `asked.tools.copies` must be the rule's view. Errors: those of the destination. */
+/** `context.tools.backups` must be scoped to the rule. Rethrows errors from the destination. */
 export async function previewRetention(
   action: BackupAction,
   asked: Asked<BackupTools>,
@@ -156,12 +155,12 @@ async function atDestination(
     const copies = await tools.copies.listOwn(destination, signal)
     const newest = new Map(copies.toReversed().map((copy) => [dataIdOfCopy(copy), copy.storedBytes]))
     const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
-    const size = bytes === 0 ? '' : `They took ${preciseBytes(bytes)} there last time.`
+    const size = bytes === 0 ? '' : `Last time, they used ${preciseBytes(bytes)}.`
     const deleted = await tools.copies.wouldDelete(destination, dataIds, keep, signal)
     return [consequence('ok', `The backups go to ${destination}.`, size), describeDeletions(deleted)]
   } catch (error) {
     if (signal.aborted || !(error instanceof AppError)) throw error
-    return [consequence('bad', `${destination} cannot be used now.`, error.message)]
+    return [consequence('bad', `${destination} is currently unavailable.`, error.message)]
   }
 }
 

@@ -1,4 +1,3 @@
-// What a restore would do, before it does it.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
@@ -21,7 +20,7 @@ import { roomOn } from './roomOn.ts'
 import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
 import type { BackupTools } from './tools.ts'
 
-/** Errors: those of `restorePlan`. */
+/** Errors: see `planRestore`. */
 export async function previewRestore(action: RestoreAction, asked: Asked<BackupTools>): Promise<PreviewBody> {
   const { tools, signal } = asked
   const state = await tools.picture(signal)
@@ -41,11 +40,11 @@ export async function previewRestore(action: RestoreAction, asked: Asked<BackupT
     !isInPlace
       ? `The backup is loaded into the new volume ${volume} on ${node.hostname}.`
       : share === null
-        ? `The backup is first loaded beside ${volume} on ${node.hostname}.`
+        ? `The backup is first loaded into a temporary volume next to ${volume} on ${node.hostname}.`
         : `The backup is first loaded into a hidden folder on ${share.address}.`,
     server === null
       ? ''
-      : `A temporary ${withoutDigest(server.image)} container without network loads it. Roles, users and passwords are those of the backup.`,
+      : `It is loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords come from the backup.`,
   )
   const moved = [
     users.length === 0
@@ -53,7 +52,7 @@ export async function previewRestore(action: RestoreAction, asked: Asked<BackupT
       : consequence(
           'warn',
           `${names} ${isOne ? 'restarts' : 'restart'} with the new volume.`,
-          `What ${isOne ? 'it has' : 'they have'} written since ${day} is not in it${from === volume ? '.' : `; it stays in ${from ?? ''}.`}`,
+          `Data that ${isOne ? 'it has' : 'they have'} written since ${day} is not in the new volume${from === volume ? '.' : `; it stays in ${from ?? ''}.`}`,
         ),
     ...(leftShare === null
       ? []
@@ -80,10 +79,10 @@ export async function previewRestore(action: RestoreAction, asked: Asked<BackupT
   const replaced = [
     consequence(
       'bad',
-      `${volume} gets the data of ${day}.`,
+      `The data in ${volume} is replaced with the backup from ${day}.`,
       share === null
-        ? `All its current files move to a volume named ${volume}-before-DATE. Remove that once you are sure.`
-        : `All current files on the share move to its folder ${SHARE_BEFORE_PREFIX}DATE. Remove that once you are sure.`,
+        ? `All its current files move to a volume named ${volume}-before-DATE. Remove that volume after you have checked the restore.`
+        : `All current files on the share move to its folder ${SHARE_BEFORE_PREFIX}DATE. Remove that folder after you have checked the restore.`,
     ),
     ...(users.length === 0
       ? []
@@ -159,6 +158,6 @@ function sourceWarnings({ copy, from }: RestorePlan, { copies }: BackupTools): C
 
 const stale = (stack: string) =>
   [
-    `The file of stack ${stack} does not know of this.`,
-    'Change volume and constraints there too, or its next deploy takes them back.',
+    `The stack file of ${stack} does not include this change.`,
+    'Update the volume and constraints in the file, or the next deploy will revert them.',
   ] as const

@@ -42,7 +42,7 @@ async function* readInventory(
     yield { state: deps.state, nodes, volumes, mounts: other, ended }
 }
 
-/** Yields at once and after each node, and ends with the last. Errors: those of `readVolumes`. */
+/** Yields immediately, then after each node. Errors: see `readVolumes`. */
 export async function* readData(
   deps: ReadVolumesParts,
   sized: boolean,
@@ -57,7 +57,7 @@ export async function* readData(
     }
 }
 
-/** More ids than this would not fit into a request's address. */
+/** More ids than this would not fit into the request URL. */
 const MAX_FILTER_IDS = 50
 
 /** Reads no node if the action names only running databases. */

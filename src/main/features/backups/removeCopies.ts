@@ -1,4 +1,3 @@
-// Removes copies at their destinations.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
@@ -47,7 +46,7 @@ async function warningsAt(
     ]
   } catch (error) {
     if (signal.aborted || !(error instanceof AppError)) throw error
-    return [consequence('bad', `${destination} cannot be used now.`, error.message)]
+    return [consequence('bad', `${destination} is currently unavailable.`, error.message)]
   }
 }
 
@@ -65,7 +64,7 @@ export async function previewRemoval(action: RemoveAction, asked: Asked<BackupTo
         `${counted(action.copies.length, 'backup')} of ${listed(names)} ${action.copies.length === 1 ? 'is' : 'are'} deleted from ${listed(places)}.`,
       ),
       ...(await Promise.all(places.map((destination) => warningsAt(destination, action, asked)))).flat(),
-      consequence('ok', 'The data in the cluster stays.'),
+      consequence('ok', 'The data in the cluster is not affected.'),
     ],
     confirm: `Remove ${what}`,
     destructive: true,
@@ -95,7 +94,7 @@ export async function removeCopies(action: RemoveAction, { tools }: Asked<Backup
       run: (steps, stop) =>
         takeEach(
           places,
-          (done, all) => (done === all ? `Removed ${what}` : `Removed at ${done} of ${all} destinations`),
+          (done, all) => (done === all ? `Removed ${what}` : `Removed from ${done} of ${all} destinations`),
           steps,
           stop,
         ),

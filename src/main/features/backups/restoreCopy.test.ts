@@ -1,4 +1,4 @@
-// A restore in place on a share, against a fake engine. The plan, the load and the scripts' results are given.
+// A restore in place on a share, against a fake engine. The plan, the load and the scripts' results are mocked.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -112,7 +112,7 @@ describe('the swap on a share', () => {
   /** A status of null is a lost connection. */
   async function restore(statuses: Record<string, number | null>) {
     const { follow, leftovers } = await restoreCopy(action, context())
-    if (follow.kind !== 'steps') throw new Error('A restore takes steps')
+    if (follow.kind !== 'steps') throw new Error('Expected a restore with steps')
     let duringSwap: object = {}
     vi.spyOn(swapShare, 'runShareScript').mockImplementation(async (_, script) => {
       if (script === 'swap')
@@ -152,7 +152,7 @@ describe('the swap on a share', () => {
     expect(fake.requests.filter(({ path }) => path.startsWith('/services/'))).toEqual([])
   })
 
-  it('is not followed by a start after a crash', async () => {
+  it('does not restart the services after a crash', async () => {
     expect(await restore({})).toEqual({
       duringSwap: { journal: [], leftovers: [expect.stringMatching(STAYS_STOPPED)] },
       error: '',

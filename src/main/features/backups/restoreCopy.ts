@@ -63,7 +63,7 @@ const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
 const CHECK_TIMEOUT_MS = 30_000
 const FALLBACK_IMAGE = 'busybox:stable'
 
-/** Nothing is changed before the first step. Errors: `data.atRisk`, those of `restorePlan`. */
+/** Nothing is changed before the first step. Errors: `data.atRisk`, and see `planRestore`. */
 export async function restoreCopy(action: RestoreAction, asked: Asked<BackupTools>): Promise<Accepted> {
   const { tools } = asked
   const plan = await restorePlan(action, asked)
@@ -99,7 +99,7 @@ export async function restoreCopy(action: RestoreAction, asked: Asked<BackupTool
     follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
     warnings: risks.map(({ text }) => `Data loss was accepted: ${text}`),
     undo: null,
-    // Repeating the operation must ask again.
+    // Repeating the operation must ask for confirmation again.
     action: { ...action, acceptDataLoss: undefined },
     leftovers: () => restore.leftovers(),
   }
@@ -143,7 +143,7 @@ class Restore {
     this.#before = plan.isInPlace ? prefix + stamp : null
   }
 
-  /** Says where the data is. */
+  /** Describes where the data currently is. */
   describe(): string {
     const { volume, node, share } = this.#plan
     const before = share === null ? this.#before : `its folder ${this.#before ?? ''}`
@@ -151,7 +151,7 @@ class Restore {
     if (this.#phase === 'unchanged') return 'The current data was not changed'
     if (before === null) return `${volume} on ${node.hostname} holds the backup`
     return this.#phase === 'restored'
-      ? `${volume} holds the backup, and ${before} what was there before`
+      ? `${volume} holds the backup, and ${before} holds the previous data`
       : `The earlier data is in ${volume} on ${node.hostname} or in ${before}`
   }
 
@@ -159,7 +159,7 @@ class Restore {
     const { share, volume } = this.#plan
     const stops = this.#stops
     const files = `${share?.address ?? volume} may hold a mix of earlier and restored files. Nothing was deleted: any other earlier files are in its folder ${this.#before ?? ''}, and any other files of the backup are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
-    const repair = 'Check the share. If it is incomplete, restore in place again or move the files by hand'
+    const repair = 'Check the share. If it is incomplete, restore in place again or move the files manually'
     if (stops.length === 0) return `${files}. ${repair}`
     const names = listed(stops.map(({ name }) => name))
     const counts = stops.map(({ name, replicas }) => `${name}=${replicas}`)
@@ -179,7 +179,7 @@ class Restore {
   loading(): Step {
     const { copy, node, volume, isInPlace } = this.#plan
     return {
-      title: `Load the backup of ${copy.name} ${isInPlace ? 'beside' : 'into'} ${volume} on ${node.hostname}`,
+      title: `Load the backup of ${copy.name} ${isInPlace ? 'next to' : 'into'} ${volume} on ${node.hostname}`,
       take: (_, signal) => this.#unlessStopped(this.#load(signal), signal),
     }
   }
@@ -418,7 +418,7 @@ class Restore {
     const { copy, volume, share, isInPlace } = this.#plan
     const error = new AppError(
       'host.commandFailed',
-      `The backup could not be put into ${volume}: ${describeFileFailure(result)}.`,
+      `The backup could not be written to ${volume}: ${describeFileFailure(result)}.`,
       isInPlace && !this.#mayBeMixed
         ? { hint: 'Restore into a new volume and move the services to it.' }
         : {},

@@ -8,33 +8,33 @@ describe('the constraints of a service whose data is restored on node2', () => {
   const [node1, node2] = [manager('node1', { state: 'down' }), nodeOf('node2', { labels: { disk: 'ssd' } })]
   const nodes = byId([node1, node2, nodeOf('node3')])
   it.each([
-    ['name node2 where there were none', [], ['node.hostname==node2']],
-    ['no longer name the node that is lost', ['node.hostname==node1'], ['node.hostname==node2']],
-    ['stay where only node2 meets them', ['node.labels.disk==ssd'], ['node.labels.disk==ssd']],
+    ['pin it to node2 if it had none', [], ['node.hostname==node2']],
+    ['drop the lost node', ['node.hostname==node1'], ['node.hostname==node2']],
+    ['are unchanged if only node2 meets them', ['node.labels.disk==ssd'], ['node.labels.disk==ssd']],
     [
-      'keep what node2 meets, too',
+      'are kept if node2 meets them',
       ['node.role==worker', 'node.labels.zone==a'],
       ['node.role==worker', 'node.hostname==node2'],
     ],
   ])('%s', (_, before, after) => expect(pinnedTo(node2, before, { nodes })).toEqual(after))
 })
 
-describe('the dump of PostgreSQL for a new server', () => {
+describe('preparePostgresDump', () => {
   const dump = (name: string, role: string): string =>
     `-- Superuser: ${name}\n--\nCREATE ROLE ${role};\nALTER ROLE ${role} WITH SUPERUSER;\nCREATE ROLE reader;\n\\connect shop\nCREATE ROLE ${role};\n`
   it.each([
     ['app', 'app'],
     ['Müller "x"', '"Müller ""x"""'],
-  ])('leaves out the role that the server is set up with: %s', async (name, role) => {
+  ])('omits the role that the server is initialized with: %s', async (name, role) => {
     const text = Buffer.from(dump(name, role))
-    // However it is cut on its way.
+    // Chunk boundaries must not matter.
     const pieces = async function* () {
       for (let at = 0; at < text.length; at += 7) yield text.subarray(at, at + 7)
     }
     const { superuser, data } = await forNewServer(pieces())
     expect(superuser).toBe(name)
     const kept = (await buffer(data)).toString()
-    // What looks the same in the data stays.
+    // The same statement in the data section is preserved.
     expect(kept).toBe(dump(name, role).replace(`CREATE ROLE ${role};\n`, ''))
   })
 })

@@ -1,4 +1,4 @@
-// Where a backup is restored to, and which services stop or move. Everything that can be refused is refused here, before any change.
+// Plans where a backup is restored and which services stop or move. All validation happens here, before any change.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
@@ -49,7 +49,7 @@ export interface VolumeUse {
 export interface RestorePlan {
   readonly copy: KeptCopy
   readonly node: SwarmNode
-  /** Holds the backup in the end. */
+  /** The volume that holds the restored data afterward. */
   readonly volume: string
   readonly isInPlace: boolean
   /** Set if a share is restored in place. */
@@ -77,7 +77,7 @@ interface Context extends Asked<BackupTools> {
 type Source = Pick<RestorePlan, 'copy' | 'server' | 'database'>
 type Target = Omit<RestorePlan, keyof Source>
 
-/** Errors: those of the destination, `engine.notFound`, `volume.inUse`, `input.invalid` if the volume cannot take the data. */
+/** Errors: `engine.notFound`, `volume.inUse`, `input.invalid` if the volume is unsuitable, and destination errors. */
 export async function restorePlan(
   { destination, copy: path, into }: RestoreAction,
   asked: Asked<BackupTools>,
@@ -180,7 +180,7 @@ async function planNewVolume(
 }
 
 export const volumeExists = ({ hostname }: SwarmNode, volume: string): AppError =>
-  new AppError('input.invalid', `${hostname} has a volume ${volume} already.`, {
+  new AppError('input.invalid', `${hostname} already has a volume named ${volume}.`, {
     field: 'volume',
     hint: 'Choose another name, or restore in place.',
   })
@@ -359,7 +359,10 @@ export async function serverOf(
 ): Promise<Omit<NewServer, 'volume'>> {
   if (service === undefined || service.database?.kind !== kind) {
     if (copy.image !== null) return { kind, image: copy.image, env: [], args: [], user: null }
-    throw new AppError('backup.damaged', `The backup of ${copy.name} does not say which image can load it.`)
+    throw new AppError(
+      'backup.damaged',
+      `The backup of ${copy.name} does not record which image can load it.`,
+    )
   }
   const { Spec } = await readService(engine, service.id, signal)
   const about = `service ${service.name}`
@@ -373,7 +376,7 @@ export async function serverOf(
   }
 }
 
-/** What changes of a service that moves to the new volume. Pure. */
+/** The spec changes for a service that moves to the new volume. */
 export const moveOf = (
   { node, from, volume }: RestorePlan,
   { constraints }: Service,

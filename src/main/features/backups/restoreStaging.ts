@@ -20,7 +20,7 @@ const stagingRecord = z.object({
   /** A volume, or a folder in the share. Null if the target is new. */
   before: z.string().nullable(),
   isShare: z.boolean(),
-  /** Runs the scripts. */
+  /** The image that runs the scripts. */
   image: z.string(),
   createdAt: z.iso.datetime(),
 })
@@ -83,7 +83,7 @@ const mixedShare = ({ staging, target, before }: Staging): AppError =>
   new AppError(
     'host.commandFailed',
     `The restore of ${target} was interrupted while files were being moved. Nothing was deleted: the rest of the earlier content is in the share's folder ${before ?? ''}, and the rest of the backup is in ${shareStagingFolder(staging)}.`,
-    { hint: 'Restore in place again, or stop the services and move the files by hand.' },
+    { hint: 'Restore in place again, or stop the services and move the files manually.' },
   )
 
 const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels: labelMap })) })

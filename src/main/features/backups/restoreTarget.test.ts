@@ -25,7 +25,12 @@ describe('the volume that a backup of files belongs to', () => {
     ['is the same volume while it is mounted', recorded, { files: '/other', next: '/files' }, 'files'],
     ['is the volume at the recorded target', recorded, { logs: '/logs', next: '/files' }, 'next'],
     ['is unknown if that target is gone', recorded, { logs: '/logs' }, 'input.invalid'],
-    ['is the only volume, if named after it', backup, { 'files-2': '/files' }, 'files-2'],
+    [
+      'is the only mounted volume if its name derives from the original',
+      backup,
+      { 'files-2': '/files' },
+      'files-2',
+    ],
     ['is unknown if the only volume may be unrelated', backup, { logs: '/logs' }, 'input.invalid'],
     ['is unknown among several', backup, { 'files-2': '/a', 'files-3': '/b' }, 'input.invalid'],
   ])('%s', (_, manifest, targets, expected) =>

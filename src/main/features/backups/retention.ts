@@ -5,7 +5,7 @@ import type { KeptCopy } from './copies.ts'
 import { isLegacy } from './identity.ts'
 
 export const DAY_MS = 24 * 60 * 60_000
-/** A backup is much smaller if it has less than this share of the previous size, and lost at least `MIN_DROP_BYTES`. */
+/** A backup is much smaller if it has less than this fraction of the previous size, and lost at least `MIN_DROP_BYTES`. */
 const DROP_RATIO = 0.5
 const MIN_DROP_BYTES = 4096
 
@@ -81,7 +81,7 @@ export const latestTest = (series: Series): CopyTest | undefined =>
     .flatMap(({ tested, earlierTest }) => [tested ?? [], earlierTest ?? []].flat())
     .sort((a, b) => b.at.localeCompare(a.at))[0]
 
-/** What the next manifest of a series must remember, because retention deletes the manifests that record it. */
+/** Fields that the next manifest of a series inherits, because retention deletes the manifests that hold them. */
 export function carriedForward(series: Series): Pick<BackupManifest, 'earlierTest' | 'sizeAcceptedAt'> {
   const earlierTest = latestTest(series)
   const sizeAcceptedAt = acceptedAt(series)

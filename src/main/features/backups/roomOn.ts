@@ -1,11 +1,11 @@
-// What is free on the disks of nodes, as far as they are measured, and whether a backup fits there.
+// Checks whether a backup fits on a node's disk. Only nodes with disk metrics can be checked.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 
-/** Bytes by the id of each node. */
+/** Free bytes by node id. */
 export const freeDisk = ({ figures }: Pick<ActionTools, 'figures'>): ReadonlyMap<string, number> =>
   new Map(
     figures().flatMap(({ nodeId, diskTotal, diskUsed }) =>

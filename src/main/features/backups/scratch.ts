@@ -11,9 +11,9 @@ import { dropContainer } from '../../core/containers/makeContainer.ts'
 import { isGone, thisProgram } from '../../core/store/program.ts'
 
 export const scratchLabel = 'swarmdeck.backup-scratch'
-/** Ids of containers that are paused for as long as this one is there. */
+/** Lists the ids of the containers that stay paused while the labeled container exists. */
 const pausedLabel = 'swarmdeck.backup-paused'
-/** On containers that must run to their end, even if the process that started them is gone. */
+/** Marks containers that must run to completion, even if the process that started them has exited. */
 export const uninterruptibleLabel = 'swarmdeck.backup-uninterruptible'
 const own = thisProgram()
 
@@ -23,7 +23,7 @@ export const scratchLabels = (paused: readonly string[] = []): Record<string, st
 })
 
 const namePrefix = 'swarmdeck-backup-'
-/** For those that mount a volume, so that they do not count as its users. */
+/** Scratch containers that mount a volume get this name, so that they do not count as its users. */
 export const scratchName = (): string => namePrefix + randomBytes(6).toString('hex')
 export const isScratch = ({ name }: { readonly name: string }): boolean => name.startsWith(namePrefix)
 
@@ -39,7 +39,7 @@ export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt:
 
 /** Removes the containers of processes that are gone, and unpauses the containers that those processes had paused. */
 export async function tidyScratch(engine: Engine, signal: AbortSignal): Promise<void> {
-  const about = 'containers that backups have left'
+  const about = 'leftover backup containers'
   const query = { all: true, filters: { label: [scratchLabel] } }
   const found = listOf(await askJson(engine, { path: '/containers/json', query, about }, signal), about)
   for (const { Id, Created, State, Labels } of found.map((each) => parseRecord(record, each, about))) {
@@ -55,12 +55,12 @@ const turn = async (engine: Engine, id: string, verb: 'pause' | 'unpause', signa
   try {
     await engineRequest(engine, request, signal)
   } catch (error) {
-    // Done already, by an attempt whose answer was lost; or the container has ended.
+    // An earlier attempt succeeded but its response was lost, or the container has exited.
     const isDone =
       error instanceof AppError && /is (?:already|not) paused|is not running/i.test(error.message)
     if (!isDone && !(error instanceof AppError && error.code === 'engine.notFound')) throw error
   }
 }
-/** POST /containers/{id}/pause: its processes stand still, and its health is not checked. */
+/** Docker freezes the container's processes and suspends its health checks. */
 export const hold = (engine: Engine, id: string, signal: AbortSignal) => turn(engine, id, 'pause', signal)
 export const resume = (engine: Engine, id: string, signal: AbortSignal) => turn(engine, id, 'unpause', signal)

@@ -1,4 +1,4 @@
-// The scripts that replace data, run by this machine's shell in a temporary folder.
+// Runs the swap scripts in the local shell, in a temporary folder.
 import { spawnSync } from 'node:child_process'
 import {
   chmodSync,
@@ -46,7 +46,7 @@ describe.skipIf(process.platform === 'win32')('swapping local volumes', () => {
   const loaded = { 'staging/_data/file': 'backup', 'live/_data/file': 'earlier' }
   const swapped = { 'live/_data/file': 'backup', 'before/_data/file': 'earlier' }
 
-  it('keeps the earlier data, also through a later repair', () => {
+  it('keeps the earlier data, even after a repair', () => {
     const { run, files } = volumes({ ...loaded, 'before/_data/': '' })
     expect([run(volumeScripts.swap), run(volumeScripts.repair)]).toEqual([0, 0])
     expect(files()).toEqual(swapped)
@@ -69,7 +69,7 @@ describe.skipIf(process.platform === 'win32')('swapping local volumes', () => {
     expect(files()).toEqual(swapped)
   })
 
-  it('never overwrites or gives up a volume for earlier data that has content', () => {
+  it('never overwrites or discards a non-empty volume of earlier data', () => {
     const entries = { ...loaded, 'before/_data/file': 'even earlier' }
     const { run, files } = volumes(entries)
     expect([run(volumeScripts.swap), run(volumeScripts.repair)]).toEqual([1, 0])

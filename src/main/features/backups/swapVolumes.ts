@@ -1,4 +1,4 @@
-// Puts a loaded backup into a local volume by renaming the engine's folders, which takes no time and no disk space.
+// Puts a loaded backup into a local volume by renaming Docker's folders, which takes no time and no disk space.
 // The earlier data goes straight to its own volume. The staging volume never holds it, and is therefore always safe to remove.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
@@ -29,7 +29,7 @@ export const volumeScripts = {
     '[ -e "$target" ] || [ -z "$before" ] || mv "$before" "$target"',
     'exit 1',
   ].join('\n'),
-  /** A volume without its folder starts no task, so a swap that was interrupted between its renames can still be completed. */
+  /** No task can start on a volume whose folder is missing, so a swap interrupted between renames is safe to finish. */
   repair: [
     START,
     'if [ -d "$3" ] && [ ! -e "$target" ]; then mv "$staged" "$target" || exit 1; fi',
@@ -43,7 +43,7 @@ export interface ScriptJob {
   /** Must have a shell. */
   readonly image: string
   readonly logins: RegistryLogins
-  /** The volume that errors name. */
+  /** The volume name used in error messages. */
   readonly volume: string
 }
 
@@ -81,7 +81,7 @@ export function describeFileFailure({ status, output }: ScriptResult): string {
   return [...new Set(output.match(SYSTEM_REASONS))].join('; ') || `status ${status}`
 }
 
-/** Runs a script as root in a container without network. Errors: `image.unresolved`, those of the engine. */
+/** Runs a script as root in a container without a network. Errors: `image.unresolved`, Docker API errors. */
 export async function runScript(
   { host, image, logins, volume }: ScriptJob,
   command: readonly [script: string, ...args: string[]],
@@ -100,7 +100,7 @@ export async function runScript(
     HostConfig: {
       NetworkMode: 'none',
       LogConfig: { Type: 'json-file' },
-      // The script needs the engine's own view of the files, also if containers have remapped users or SELinux labels.
+      // The script needs the daemon's view of the files, even with user namespace remapping or SELinux labels.
       UsernsMode: 'host',
       SecurityOpt: ['label=disable'],
       Mounts: mounts,

@@ -1,5 +1,5 @@
-// One caller's view of the stored backups. It adds the swarm and the rule to new backups, and limits a token for some clusters
-// to the backups of this swarm.
+// One caller's view of the stored backups. It tags new backups with the swarm and the rule, and restricts
+// cluster-scoped tokens to this swarm's backups.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { keepRule, type KeepRule } from '../../../shared/model/backup.ts'
@@ -36,7 +36,7 @@ export function swarmCopies(
     if (!isRestricted || isOwn(found)) return found
     throw new AppError(
       'access.denied',
-      `This is not a backup of ${swarm().name}, and your token is for some clusters only.`,
+      `This is not a backup of ${swarm().name}, and your token is limited to specific clusters.`,
     )
   }
   const checkAccess = async (copy: CopyRef, signal: AbortSignal): Promise<void> => {

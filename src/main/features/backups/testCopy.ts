@@ -39,7 +39,7 @@ export async function testPlan(
     .toSorted((a, b) => Number(b.hostname === copy.node) - Number(a.hostname === copy.node))
   for (const node of ready)
     if ((await reachOf(tools, node.id, signal)).kind === 'reached') return { copy, server, node }
-  throw new AppError('engine.conflict', 'No node can be reached to load the backup on.')
+  throw new AppError('engine.conflict', 'The backup cannot be tested, because no node is reachable.')
 }
 
 async function newest(
@@ -58,14 +58,14 @@ export async function previewTest(wish: Wish, asked: Asked<BackupTools>): Promis
   return {
     subject: copy.name,
     title: `Test ${what}?`,
-    intro: `Of ${dayOf(copy.createdAt)}, ${preciseBytes(copy.bytes)}.`,
+    intro: `Backup from ${dayOf(copy.createdAt)}, ${preciseBytes(copy.bytes)}.`,
     consequences: [
       consequence(
         'busy',
         server === null
-          ? `Its files are unpacked in a scratch container on ${node.hostname}.`
-          : `A scratch container on ${node.hostname} loads it into a new, empty server without network.`,
-        'It is removed at the end.',
+          ? `The files are unpacked in a temporary container on ${node.hostname}.`
+          : `The backup is loaded into an empty database in a temporary container on ${node.hostname}, without network access.`,
+        'The container is removed afterward.',
       ),
       consequence('ok', 'Services and their data are not touched.'),
       ...roomOn(node, copy.bytes, asked.tools),
@@ -77,7 +77,7 @@ export async function previewTest(wish: Wish, asked: Asked<BackupTools>): Promis
   }
 }
 
-/** Loads the backup and records the result in its manifest. @returns what the backup holds */
+/** Loads the backup, records the result in its manifest, and returns a summary of its contents. */
 export async function* runTest(
   plan: Plan,
   tools: BackupTools,
@@ -94,14 +94,14 @@ export async function* runTest(
   }
 }
 
-/** Errors: those of the destination; `backup.notFound`. */
+/** Errors: `backup.notFound`, destination errors. */
 export async function testCopy(wish: Wish, asked: Asked<BackupTools>): Promise<Accepted> {
   const { tools } = asked
   const plan = await testPlan(wish, asked)
   const { copy, node } = plan
   let holds = ''
   const step: Step = {
-    title: `Load it on ${node.hostname}`,
+    title: `Load the backup on ${node.hostname}`,
     async *take(_, signal) {
       try {
         holds = yield* runTest(plan, tools, signal)

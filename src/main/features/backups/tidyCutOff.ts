@@ -1,5 +1,5 @@
-// Cleans up after a process that was killed during a backup or restore: removes its containers and staging volumes, and unpauses what
-// it had paused. Runs as soon as the cluster is connected.
+// Cleans up after a process that was killed during a backup or restore: removes its containers and staging
+// volumes, and unpauses the containers it had paused. Runs as soon as the cluster is connected.
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
@@ -12,10 +12,13 @@ interface Parts {
   readonly log: Log
 }
 
-/** Deleting a partly loaded backup from a share can take long. */
+/** Deleting a partly loaded backup from a share can take a long time. */
 const TIMEOUT_MS = 30 * 60_000
 
-/** @param connectionIds whose backups were cut off @returns how to stop */
+/**
+ * @param connectionIds the clusters with interrupted backups
+ * @returns a function that unsubscribes
+ */
 export function tidyCutOff(connectionIds: Iterable<string>, { clusters, tools, log }: Parts): () => void {
   const left = new Set(connectionIds)
   const look = (): void => {
@@ -34,7 +37,7 @@ export function tidyCutOff(connectionIds: Iterable<string>, { clusters, tools, l
             return removeAbandonedStaging(host, nodeTools.logins, signal)
           })
           .catch((error: unknown) =>
-            log('warn', 'What a backup has left could not be removed', {
+            log('warn', 'The leftovers of an interrupted backup could not be removed', {
               node: node.hostname,
               error: String(error),
             }),

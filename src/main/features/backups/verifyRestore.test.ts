@@ -13,7 +13,7 @@ it.each([
     false,
   ],
   ['replaced by another volume', [volume('other', use.folder)], false],
-  ['beside the data folder', [volume('data', '/var/lib/postgresql/archive')], false],
+  ['next to the data folder', [volume('data', '/var/lib/postgresql/archive')], false],
 ])('checks a restored volume that is %s', (_, mounts, isUsed) =>
   expect(findMountProblem(mounts, use) === null).toBe(isUsed),
 )

@@ -37,7 +37,7 @@ interface VolumeContent {
 
 const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'
 
-/** Nothing may write to the files meanwhile. Errors: `operation.failed`, those of the engine. */
+/** The files must not change during the check. Errors: `operation.failed`, Docker API errors. */
 export async function verifyVolume(
   engine: Engine,
   { volume, folder, expected, logins }: VolumeContent,
@@ -130,7 +130,7 @@ export function verifyingServices(plan: RestorePlan, tools: ActionTools): Step {
 const shouldRun = ({ mode }: Service): boolean =>
   mode.kind === 'global' || (mode.kind === 'replicated' && mode.replicas > 0)
 
-/** @returns null if the user stopped it */
+/** Returns null if the user canceled the operation. */
 async function* verifyService(
   service: Service,
   plan: RestorePlan,

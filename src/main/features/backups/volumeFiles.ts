@@ -40,12 +40,12 @@ interface ReadWish {
 interface ArchiveOptions {
   readonly volume: string
   readonly compressor: NodeCompressor | null
-  /** Receives the uncompressed size of each piece. */
+  /** Receives the uncompressed size of each chunk. */
   readonly onBytes: (bytes: number) => void
 }
 
 /**
- * Yields the output of `read` while a container holds the volume and the given containers are paused.
+ * Yields the output of `read` while a helper container mounts the volume and the given containers are paused.
  * Errors: `engine.notFound` if there is no such volume.
  */
 export async function* whileHeld(
@@ -55,7 +55,7 @@ export async function* whileHeld(
   read: (engine: Engine, holder: string) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const engine = await host.engine(signal)
-  // A container would make an empty one.
+  // Mounting a missing volume would create an empty one.
   if ((await volumeOn(engine, volume, signal)) === null)
     throw new AppError('engine.notFound', `There is no volume ${volume} on this node.`)
   const holder = await makeHolder(engine, { volume, readOnly: true, paused, logins }, signal)
@@ -95,7 +95,7 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${holder}:/${folder}`)} -`
-    // If the CLI fails at once, the compressor's empty frame is never passed on, because it is less than a piece.
+    // If the CLI fails immediately, the compressor's empty frame is never yielded, because it does not fill a chunk.
     const packed = inLargePieces(compressOnNode(compressor, command, signal))
     try {
       for await (const piece of compressor.format === 'zstd'
@@ -106,12 +106,12 @@ export async function* readArchive(
       }
     } catch (error) {
       if (signal.aborted || hasOutput || bytes > 0) throw error
-      // The login's CLI may not reach this engine. If the volume itself is the problem, the API reports it more precisely.
+      // The SSH user's CLI may not reach this daemon. If the volume itself is the problem, the API gives a better error.
     }
   }
   if (!hasOutput)
     yield* compressed(observed(inLargePieces(requestArchive(engine, holder, volume, signal))), signal)
-  // An engine that cannot continue ends its response as if the archive were complete.
+  // If Docker cannot continue, it ends its response as if the archive were complete.
   if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < endBytes || tail.some((byte) => byte !== 0))
     throw new AppError('engine.conflict', `Files in ${volume} changed while they were read.`, {
       hint: 'Pause or stop its services for the backup.',
@@ -134,7 +134,7 @@ async function* requestArchive(
   }
 }
 
-/** Reconnects if necessary, because paused containers must be unpaused. The next backup removes a leftover holder. */
+/** Reconnects if necessary, because paused containers must be unpaused. The next backup removes a leftover helper. */
 async function letGo(
   host: Host,
   holder: string,
@@ -176,7 +176,7 @@ export async function writeFiles(
   }
 }
 
-/** PUT /containers/{id}/archive. Errors: what `data` throws, those of the engine. */
+/** PUT /containers/{id}/archive. Rethrows errors from `data` and from Docker. */
 export async function putFiles(
   engine: Engine,
   {
@@ -201,7 +201,7 @@ export async function putFiles(
 
 const engineResponse = z.object({ status: z.number() })
 
-/** The engine names the file that it could not unpack. The cause is dropped too, because it may be logged. */
+/** Docker names the file that it could not unpack. The cause is dropped too, because it may be logged. */
 function withoutFileNames(error: AppError): AppError {
   const status = engineResponse.safeParse(error.details).data?.status
   if (status === undefined) return error

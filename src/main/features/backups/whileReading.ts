@@ -1,4 +1,4 @@
-// Work that reads or writes much: how many bytes it has come to is told once a second.
+// Reports the progress of a large read or write once per second.
 import { pause } from '../../../shared/util/pause.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
 import type { Glimpse } from '../../core/actions/steps.ts'
@@ -7,16 +7,20 @@ import { inLargePieces } from './packing.ts'
 const everyMs = 1000
 
 export interface Reading {
-  /** Passes the data on in large pieces, and counts it. */
+  /** Passes the data through in large chunks and counts its bytes. */
   readonly count: (data: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array>
   /** Counts bytes that do not pass through `count`. */
   readonly add: (bytes: number) => void
-  /** What it is doing now, as in `Reading pgdata`; null: as at its beginning. */
+  /** Overrides the progress text. Null restores the default. */
   readonly say: (what: string | null) => void
   readonly bytes: number
 }
 
-/** Returns what `work` returns, throws what it throws. @param what as in `Reading pgdata` @param total bytes, where they are known */
+/**
+ * Yields progress while `work` runs, then returns its result.
+ * @param label for example, `Reading pgdata`
+ * @param totalBytes null if unknown
+ */
 export async function* whileReading<T>(
   what: string,
   total: number | null,

@@ -1,4 +1,4 @@
-// Adds a database to an app: a secret, a network and a service with its volume, and then the connection in the app.
+// Adds a database to an app: creates a secret, a network and a service with a volume, then attaches the app.
 import { randomBytes } from 'node:crypto'
 import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
 import { createNetwork as networkAction } from '../../../shared/actions/networks.ts'
@@ -37,7 +37,7 @@ import { removingNetwork, removingSecret, removingService, removingVolume } from
 
 type AddDatabase = ActionOf<'database.add'>
 
-/** It marks the network as one that goes with its database. */
+/** Marks a network as belonging to a database, so it is removed with it. */
 const networkLabel = 'swarmdeck.database.network'
 
 const passwordBytes = 24
@@ -62,7 +62,10 @@ function chooseNode(wanted: string | undefined, { nodes }: ClusterState, tools: 
   )
 }
 
-/** What a database of this name left when it was removed. Errors: `input.invalid` at `name` where something else has the name. */
+/**
+ * Finds the data that a removed database of this name left behind.
+ * Errors: `input.invalid` at `name` if the name is taken by something else.
+ */
 async function leftBy(
   name: string,
   wish: AddDatabase,
@@ -79,11 +82,11 @@ async function leftBy(
   const { image, node, volume } = kept.data
   const has = `${volume} on ${node} has the data of an earlier ${name}, for ${majorInWords(kept.engine, image)}.`
   if (wish.image !== undefined && majorOf(kept.engine, wish.image) !== majorOf(kept.engine, image))
-    throw invalid('image', has, 'Use that version and raise it afterwards, or choose another name.')
+    throw invalid('image', has, 'Use that version and upgrade afterward, or choose another name.')
   return kept
 }
 
-/** Errors: `engine.notFound` without the app, `input.invalid` at the field. */
+/** Errors: `engine.notFound` if the app does not exist, `input.invalid` with the invalid field. */
 async function planAdd(wish: AddDatabase, asked: Asked) {
   const { engine: manager, tools, signal } = asked
   const { engine, name = usualName(wish.app, engine), passwordAs = 'variable' } = wish
@@ -115,7 +118,7 @@ async function planAdd(wish: AddDatabase, asked: Asked) {
     } catch (error) {
       if (signal.aborted || !(error instanceof AppError)) throw error
       unreached = error.message
-      // Nobody can look whether the name is free there.
+      // The name cannot be checked on an unreachable node, so make it unique.
       volume = `${volume}-${app.Version.Index}`
     }
   else if (node.hostname !== kept.data.node)
@@ -168,7 +171,7 @@ export const add = defineAction<'database.add'>({
           : consequence(
               'hold',
               `${majorInWords(wish.engine, image)} starts on ${node.hostname} with the data of the earlier ${name}.`,
-              `It uses the volume ${volume} and its password again. For an empty database, choose another name.`,
+              `It reuses the volume ${volume} and its password. For an empty database, choose another name.`,
             ),
         ...(await nodeWarnings(wish.engine, image, node, asked)),
         ...(free < littleRoom
@@ -176,16 +179,10 @@ export const add = defineAction<'database.add'>({
           : []),
         ...(unreached === null
           ? []
-          : [
-              consequence(
-                'warn',
-                `Backups and raising the version need a connection to ${node.hostname}.`,
-                unreached,
-              ),
-            ]),
+          : [consequence('warn', `Backups and upgrades need a connection to ${node.hostname}.`, unreached)]),
         consequence(
           'ok',
-          `Only ${wish.app} reaches it, over the network ${name}.`,
+          `Only ${wish.app} can reach it, over the network ${name}.`,
           `No port is published. Its ${kept === null ? 'generated ' : ''}password is the secret ${secretOf(name)}.`,
         ),
         ...gettingAccess(app.Spec, name, record),
@@ -209,11 +206,11 @@ export const add = defineAction<'database.add'>({
       throw invalid(
         'image',
         `${resolved.missing}.`,
-        'Correct the image, or save a login in Settings ▸ Registries.',
+        'Correct the image, or add registry credentials in Settings ▸ Registries.',
       )
     const password = randomBytes(passwordBytes).toString('hex')
     const database = { id: '', name }
-    /** What removes the parts that were made, the last one first. */
+    /** Steps that remove the created resources, most recent first. */
     const made: Step[] = []
     let runs = false
     const starting: Step = {
@@ -240,7 +237,7 @@ export const add = defineAction<'database.add'>({
         yield { detail: `Pulling ${withoutDigest(image)}`, log: warnings }
         const outcome = yield* untilRunning(database, around, signal)
         runs = outcome.state === 'done'
-        // From now on the service says where the data is.
+        // From now on, the service records the data's location instead of the secret.
         if (runs && kept !== null)
           await labelObject(engine, { kind: 'secret.labels', secret: secretOf(name), labels: {} }, signal)
         return outcome
@@ -250,9 +247,9 @@ export const add = defineAction<'database.add'>({
       title: 'Clean up if it did not start',
       always: true,
       async *take(around, signal) {
-        if (runs) return { state: 'skipped', detail: 'It runs' }
+        if (runs) return { state: 'skipped', detail: 'The database is running' }
         if (database.id !== '') {
-          // Its log goes with the service.
+          // Save the log first, because it is deleted with the service.
           const said = await lastWords(await around.engine(signal), database.id, signal)
           yield { detail: '', log: said.map((line) => line.replaceAll(generated, '…')) }
         }
@@ -260,7 +257,7 @@ export const add = defineAction<'database.add'>({
           if ((yield* step.take(around, signal)).state === 'stopped') return { state: 'stopped' }
           made.shift()
         }
-        return { state: 'done', detail: 'Nothing is left' }
+        return { state: 'done', detail: 'All created resources were removed' }
       },
     }
     const known = kept === null ? () => Promise.resolve(password) : readPassword(database, tools)
@@ -272,13 +269,13 @@ export const add = defineAction<'database.add'>({
           undo: { kind: 'database.remove', service: name, withData: false },
           steps: [starting, attaching({ app, name, record, password: known }), clearing],
           closing: {
-            done: () => `${name} runs on ${node.hostname}, and ${wish.app} has ${record.prefix}_URL`,
+            done: () => `${name} is running on ${node.hostname}, and ${wish.app} has ${record.prefix}_URL`,
             standing: () =>
               runs
-                ? `${name} runs; attach or remove it on the page of ${wish.app}`
+                ? `${name} is running; attach or remove it on the ${wish.app} page`
                 : made.length === 0
                   ? 'Nothing was added'
-                  : `Parts of ${name} are left`,
+                  : `Some resources of ${name} were not removed`,
           },
         },
       ),

@@ -1,4 +1,4 @@
-// What an app has from a database: its network, its variables, and the password as one of them or as a file.
+// An app's access to a database: the network, the variables, and the password as a variable or a file.
 import { isApp } from '../../../shared/apps/appRecord.ts'
 import {
   connectionOf,
@@ -34,7 +34,6 @@ import { changeService } from '../services/index.ts'
 import { updating } from './databaseSteps.ts'
 import type { FoundDatabase } from './findDatabase.ts'
 
-/** Undefined in the place of what is not there. */
 export const unlessGone = <T>(reading: Promise<T>): Promise<T | undefined> =>
   reading.catch((error: unknown) => {
     if (error instanceof AppError && error.code === 'engine.notFound') return undefined
@@ -44,22 +43,22 @@ export const unlessGone = <T>(reading: Promise<T>): Promise<T | undefined> =>
 export const networkIdOf = async (engine: Engine, database: string, signal: AbortSignal): Promise<string> =>
   normalizeNetwork(await inspectNetwork(engine, database, signal)).id
 
-/** Errors: `engine.notFound`, `engine.conflict` while two of its versions run. */
+/** Errors: `engine.notFound`, `engine.conflict` while the app has a canary. */
 export async function findApp(app: string, { engine, tools, signal }: Asked): Promise<RawService> {
   const found = await unlessGone(readService(engine, app, signal))
   if (found === undefined || !isApp(labelsOf(found.Spec)))
-    throw new AppError('engine.notFound', `There is no app ${app}.`)
+    throw new AppError('engine.notFound', `There is no app named ${app}.`)
   if (besideIn(await tools.picture(signal), app)) throw twoRun(app)
   return found
 }
 
-/** Whether the app's variables of this prefix lead to this database. */
+/** Whether the app's variables with this prefix point to this database. */
 function leadsTo(spec: RawSpec, name: string, { prefix }: DatabaseRecord): boolean {
   const { [`${prefix}_HOST`]: host, [`${prefix}_URL`]: url } = variablesOf(spec)
   return url === undefined ? host === name : url.includes(`@${name}:`)
 }
 
-/** Variables that lead elsewhere by now stay. @param network its id; undefined where it is gone */
+/** Keeps variables that now point elsewhere. @param network the network id, or undefined if it no longer exists */
 export function withoutAccess(
   spec: RawSpec,
   name: string,
@@ -75,7 +74,7 @@ export function withoutAccess(
   return others.length === secrets.length ? next : withSecrets(next, others)
 }
 
-/** Errors: `input.invalid` at `prefix`: their values would be lost. */
+/** Errors: `input.invalid` at `prefix` if existing variables would be overwritten. */
 export function refuseTaken(spec: RawSpec, record: DatabaseRecord): void {
   const taken = variableNames(record).filter((name) => Object.hasOwn(variablesOf(spec), name))
   if (taken.length > 0)
@@ -116,12 +115,12 @@ export const attaching = ({ app, name, record, former, password }: Attaching): S
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
       return yield* updating({ id: app.ID, name: record.app }, { apply }, tools, signal)
-    // It may need a second database before it starts. Sent twice, the version that Docker would roll back to has this one, too.
+    // A failing app may need a second database to start. Updating twice puts this database in the rollback spec, too.
     await changeService(engine, app.ID, { apply }, signal)
     await changeService(engine, app.ID, { apply }, signal)
     return {
       state: 'done',
-      detail: `${record.app} was failing before, and tries again with the new variables`,
+      detail: `${record.app} was already failing, and is retrying with the new variables`,
     }
   },
 })
@@ -139,7 +138,7 @@ export function gettingAccess(app: RawSpec, name: string, record: DatabaseRecord
       : consequence(
           'warn',
           `${prefix}_URL and ${prefix}_PASSWORD hold the password as plain text.`,
-          `Everyone who can inspect ${app.Name} can read it, viewers in Swarmdeck included.`,
+          `Anyone who can inspect ${app.Name} can read it, including viewers in Swarmdeck.`,
         ),
   ]
 }
@@ -149,7 +148,7 @@ export interface Detaching {
   readonly consequence: Consequence
 }
 
-/** Null where its app is gone or has nothing of it. Errors: `engine.conflict` while two versions of the app run. */
+/** Null if the app no longer exists or is not attached. Errors: `engine.conflict` while the app has a canary. */
 export async function detaching({ name, record }: FoundDatabase, asked: Asked): Promise<Detaching | null> {
   const app = await unlessGone(findApp(record.app, asked))
   if (app === undefined) return null

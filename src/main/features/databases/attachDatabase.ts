@@ -1,4 +1,4 @@
-// Attaches a database that is there to an app, or detaches it.
+// Attaches an existing database to an app, or detaches it.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { passwordFile, type DatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -13,7 +13,7 @@ import { withDatabase } from './databaseSpec.ts'
 import { inSteps } from './databaseSteps.ts'
 import { findDatabase, runIn, runningOf } from './findDatabase.ts'
 
-/** A swarm gives a secret only to containers: it is read from the database's. */
+/** Swarm exposes secrets only to containers, so the password is read from the database's container. */
 export const readPassword =
   (database: { readonly id: string; readonly name: string }, tools: ActionTools) =>
   async (manager: Engine, signal: AbortSignal): Promise<string> => {
@@ -22,7 +22,7 @@ export const readPassword =
     return (await runIn(running, `cat ${passwordFile(database.name)}`, failure, signal)).trimEnd()
   }
 
-/** Errors: `engine.notFound`, `engine.conflict` where another app has it, `input.invalid` at `prefix`. */
+/** Errors: `engine.notFound`, `engine.conflict` if it is attached to another app, `input.invalid` at `prefix`. */
 async function planAttach(wish: ActionOf<'database.attach'>, asked: Asked) {
   const found = await findDatabase(wish.service, asked)
   const { name, service, record: before } = found
@@ -30,7 +30,7 @@ async function planAttach(wish: ActionOf<'database.attach'>, asked: Asked) {
   const former = before.app === wish.app ? before : undefined
   if (former === undefined && (await detaching(found, asked)) !== null)
     throw new AppError('engine.conflict', `${name} is attached to ${before.app}.`, {
-      hint: 'Detach it there first.',
+      hint: 'Detach it from that app first.',
     })
   const { prefix = before.prefix, passwordAs = before.passwordAs } = wish
   const record: DatabaseRecord = { ...before, app: wish.app, prefix, passwordAs }
@@ -66,7 +66,7 @@ export const attach = defineAction<'database.attach'>({
         yield { detail: '' }
         const engine = await tools.engine(signal)
         await changeService(engine, database.id, { apply: ({ Spec }) => withDatabase(Spec, record) }, signal)
-        return { state: 'done', detail: `It belongs to ${wish.app}` }
+        return { state: 'done', detail: `Assigned to ${wish.app}` }
       },
     }
     const action = { ...wish, service: name }
@@ -91,7 +91,7 @@ export const attach = defineAction<'database.attach'>({
   },
 })
 
-/** Errors: `engine.notFound`, `engine.conflict` where it is not attached. */
+/** Errors: `engine.notFound`, `engine.conflict` if it is not attached. */
 async function planDetach(service: string, asked: Asked) {
   const found = await findDatabase(service, asked)
   const change = await detaching(found, asked)

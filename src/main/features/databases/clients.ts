@@ -1,4 +1,4 @@
-// The services that can write to a database, and how they are kept from it while it is dumped.
+// Finds the services that can write to a database, and makes sure that none is running during a dump.
 import { reaches } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
@@ -14,13 +14,13 @@ import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { StoppedService } from '../storage/index.ts'
 import { tasksOf, type FoundDatabase } from './findDatabase.ts'
 
-/** All that share a network with it. */
+/** Every service that shares a network with the database. */
 export const clientsOf = (
   database: FoundDatabase['service'],
   { services }: Pick<ClusterState, 'services'>,
 ): Service[] => [...services.values()].filter((each) => each.id !== database.id && reaches(each, database))
 
-/** From the engine: the live picture may not know yet that one was just started or attached. */
+/** Queries Docker, because the cluster state may not yet include a client that was just started or attached. */
 export async function readClients(
   engine: Engine,
   database: FoundDatabase['service'],
@@ -34,18 +34,18 @@ export async function readClients(
   }))
 }
 
-/** Errors: `engine.conflict` where something could write that cannot be stopped. */
+/** Errors: `engine.conflict` if a possible writer cannot be stopped. */
 export function clientsToStop(
   { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
   clients: readonly Service[],
 ): StoppedService[] {
-  const lost = 'What is written during the dump would be lost.'
+  const lost = 'Data written during the dump would be lost.'
   if (service.ports.length > 0)
     throw new AppError(
       'engine.conflict',
       `${name} publishes a port, so Swarmdeck cannot stop all its clients.`,
       {
-        hint: `${lost} Remove the port until the version is raised.`,
+        hint: `${lost} Remove the port until the upgrade has finished.`,
       },
     )
   const others = clients.filter(({ mode, running }) => mode.kind !== 'replicated' && running > 0)
@@ -53,7 +53,9 @@ export function clientsToStop(
     throw new AppError(
       'engine.conflict',
       `${listed(others.map((each) => each.name))} can reach ${name} and cannot be scaled to 0.`,
-      { hint: `${lost} Wait until jobs have ended, and take global services off its network.` },
+      {
+        hint: `${lost} Wait for jobs to finish, and disconnect global services from the database's network.`,
+      },
     )
   return clients
     .filter((each) => !isIdleRunOnce(each))
@@ -63,13 +65,12 @@ export function clientsToStop(
 }
 
 const isAlive = ({ phase }: Task): boolean => ['running', 'starting', 'stopping'].includes(phase)
-/** Milliseconds. */
 const stoppingMs = 5 * 60_000
 const everyMs = 1000
 
 /**
- * Waits until no client runs, then does the work. Errors: `engine.conflict` if one starts meanwhile, as by a deploy or a rule: the
- * work's signal aborts then.
+ * Waits until all clients have stopped, then runs `work`. If a deploy or a rule starts a client in the meantime,
+ * the work is aborted with `engine.conflict`.
  */
 export async function* whileQuiet<T>(
   { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
@@ -95,7 +96,7 @@ export async function* whileQuiet<T>(
   let before = await read()
   while (before.some(isAlive)) {
     if (Date.now() > until) throw refusal(before.filter(isAlive), 'did not stop')
-    yield { detail: 'Waiting until its clients have stopped' }
+    yield { detail: 'Waiting for clients to stop' }
     await pause(everyMs, signal)
     before = await read()
   }
@@ -105,7 +106,7 @@ export async function* whileQuiet<T>(
     const started = (await read()).filter((task) => isAlive(task) || !known.has(task.id))
     if (started.length > 0) over.abort(refusal(started, 'started during the dump'))
   }
-  // A job, such as the migration of a deploy, may be gone again by the end. A look that fails is made up by the next one.
+  // Poll, because a job such as a deploy's migration may be gone by the end. The next poll covers a failed one.
   const timer = setInterval(() => void look().catch(() => {}), everyMs)
   try {
     const result = yield* work(AbortSignal.any([signal, over.signal]))

@@ -1,4 +1,4 @@
-// Dumps a running database straight into a new server that fills a volume.
+// Streams the dump of a running database into a temporary server that writes to a new volume.
 import { mkdtemp, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ import {
 import type { RegistryLogins } from '../../core/images/credentials.ts'
 import type { Running } from './findDatabase.ts'
 
-/** @returns what the new server holds, as in `1 database, 42 tables`. Errors: those of the dump and the load. */
+/** Returns a summary of the loaded data, such as `1 database, 42 tables`. Throws if the dump or the load fails. */
 export const copyDatabase = (
   { engine, container, name }: Running & { readonly name: string },
   server: NewServer,
@@ -22,7 +22,7 @@ export const copyDatabase = (
   signal: AbortSignal,
 ): AsyncGenerator<Glimpse, string> =>
   whileReading(`Copying ${name}`, null, async (reading) => {
-    // A dump that nobody reads any more would keep its locks.
+    // Abort the dump at the end, because an unread dump would keep its locks.
     const ended = new AbortController()
     const until = AbortSignal.any([signal, ended.signal])
     const load = (data: AsyncIterable<Uint8Array>, bytes: number): Promise<string> =>
@@ -36,7 +36,7 @@ export const copyDatabase = (
     }
   })
 
-/** A dump that is loaded as a file travels in an archive, which begins with its size. */
+/** A dump that is loaded as a file is uploaded in a tar archive, whose header needs the size in advance. */
 async function withSize<T>(
   data: AsyncIterable<Uint8Array>,
   load: (data: AsyncIterable<Uint8Array>, bytes: number) => Promise<T>,
@@ -44,7 +44,7 @@ async function withSize<T>(
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-dump-'))
   const file = await open(join(folder, 'dump'), 'w+', 0o600)
   try {
-    // Where the system allows it, the file has no name from here on: a crash leaves nothing.
+    // Unlink the open file if the OS allows it, so that a crash leaves nothing behind.
     await rm(folder, { recursive: true }).catch(() => {})
     for await (const piece of data) await file.appendFile(piece)
     const { size } = await file.stat()

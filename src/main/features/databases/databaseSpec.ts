@@ -1,4 +1,4 @@
-// The service of a database: made anew, or with another volume and its image. Pure.
+// Builds the service spec of a new database, or changes an existing spec to use another volume and image.
 import { z } from 'zod'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
@@ -23,7 +23,7 @@ const SHARED_MEMORY = { type: 'tmpfs', target: '/dev/shm', sizeBytes: 256 * 2 **
 export const layoutOf = (engine: DatabaseEngine, image: string) =>
   servers[engine].layout(majorOf(engine, image) ?? '')
 
-/** Also on the only node of a swarm: more may join. */
+/** Needed even in a single-node swarm, because more nodes may join. */
 const placedOn = ({ id, hostname }: SwarmNode, nodes: readonly SwarmNode[]): string =>
   nodes.filter((each) => each.hostname === hostname).length === 1 && /^[\w.-]+$/.test(hostname)
     ? `node.hostname==${hostname}`
@@ -67,7 +67,7 @@ export function databaseDraft(
       monitorNs: 5 * second,
       maxFailureRatio: 0,
     },
-    // Swarm kills an unhealthy task, so a recovery after a crash and a busy minute must not count.
+    // Swarm kills unhealthy tasks, so the check must tolerate crash recovery and a minute of heavy load.
     healthcheck: {
       kind: 'command',
       command: check?.Test[1],
@@ -78,7 +78,7 @@ export function databaseDraft(
     },
     settings: [
       { field: 'secrets', to: [{ name: secretOf(name), target: secretOf(name) }] },
-      // A virtual IP drops connections that are idle for 15 minutes, as those of a pool are.
+      // A virtual IP drops connections after 15 idle minutes, which breaks connection pools.
       { field: 'endpointMode', to: 'dnsrr' },
       { field: 'stopGraceNs', to: 60 * second },
     ],
@@ -91,7 +91,7 @@ const mounts = z
   .transform((list) => list ?? [])
 const mountsOf = (spec: RawSpec) => mounts.parse(spec.TaskTemplate.ContainerSpec?.['Mounts'])
 
-/** From the spec, since a restore or a migration may have changed it. Null where its data lies in no volume. */
+/** Read from the spec, because a restore or a migration may have changed it. Null if the data is not in a volume. */
 export function volumeOf(spec: RawSpec, engine: DatabaseEngine): string | null {
   const mount = databaseStorage({ ...spec, Labels: { [backupLabel]: servers[engine].kind } })?.mount
   return mount?.type === 'volume' ? mount.source : null
@@ -102,7 +102,7 @@ export const withDatabase = (spec: RawSpec, record: DatabaseRecord): RawSpec => 
   Labels: { ...labelsOf(spec), ...databaseLabel(record) },
 })
 
-/** With this volume, where this image expects it, and on its node. The image itself is set by the caller. */
+/** Mounts the volume where the image expects it, and pins the service to its node. The caller sets the image. */
 export function withData(
   spec: RawSpec,
   { record, image, volume, node }: Omit<NewDatabase, 'name'>,

@@ -1,4 +1,4 @@
-// What the actions of databases share: steps that change one service and wait for it.
+// Steps shared by the database actions: update a service and wait for it to converge.
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
@@ -19,7 +19,7 @@ interface Named {
   readonly name: string
 }
 
-/** Errors: `engine.failed` where its tasks do not come to run. */
+/** Errors: `engine.failed` if the service's tasks do not start. */
 export async function* untilRunning(
   { id, name }: Named,
   tools: StepTools,
@@ -30,11 +30,11 @@ export async function* untilRunning(
   if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
   const what = ended.state === 'rolledBack' ? 'was rolled back' : 'did not start'
   throw new AppError('engine.failed', `${name} ${what}. ${ended.detail}.`, {
-    hint: `The log of this operation, or that of ${name}, may say why.`,
+    hint: `Check the log of this operation or the logs of ${name}.`,
   })
 }
 
-/** @param change must take being applied twice */
+/** @param change must be idempotent, because it may be applied twice */
 export async function* updating(
   service: Named,
   change: SpecChange,

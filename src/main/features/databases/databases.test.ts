@@ -1,4 +1,4 @@
-// What is refused around a database, through the whole application on the demo swarm. databases.lab.ts runs real ones.
+// Validation of database actions, through the whole application on the demo swarm. databases.lab.ts uses real databases.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { databaseLabel } from '../../../shared/databases/databaseRecord.ts'
@@ -22,18 +22,18 @@ beforeAll(async () => {
 afterAll(() => demo.close())
 
 test.each<[string, ActionInput, string, RegExp]>([
-  ['variables that the app has', add, 'prefix', /already has ORDERS_URL, /],
+  ['variables that the app already has', add, 'prefix', /already has ORDERS_URL, /],
   ['a name that is taken', { ...add, name: service }, 'name', /already a service/],
-  ['a node that is not there', { ...add, prefix: 'MORE', node: 'none' }, 'node', /none is not a ready/],
+  ['an unknown node', { ...add, prefix: 'MORE', node: 'none' }, 'node', /none is not a ready/],
   ['an older version', { kind: 'database.raise', service, image: 'postgres:16' }, 'image', /older than 17/],
   [
-    'another service',
+    'a service that is not a managed database',
     { kind: 'database.raise', service: 'auth_db', image: 'postgres:18' },
     'service',
     /not a database that/,
   ],
   [
-    'a foreign volume',
+    'an unrelated volume',
     { kind: 'database.prune', service, volume: 'auth_db-data' },
     'volume',
     /not the volume/,
@@ -42,16 +42,16 @@ test.each<[string, ActionInput, string, RegExp]>([
     'another major version',
     { kind: 'service.image', service, image: 'postgres:18.1' },
     'image',
-    /cannot take it to 18/,
+    /cannot migrate it to 18/,
   ],
   ['a tag without a version', { kind: 'service.image', service, image: 'postgres' }, 'image', /any version/],
   [
-    'the same by an edit',
+    'another major version through a service edit',
     { kind: 'service.edit', service, changes: [{ field: 'image', to: 'postgres:16' }] },
     'image',
-    /cannot take it to 16/,
+    /cannot migrate it to 16/,
   ],
-])('refused at its field, in the preview and when it is run: %s', async (_, action, field, message) => {
+])('rejects %s with a field error, in both the preview and the run', async (_, action, field, message) => {
   const refusal = { code: 'input.invalid', field, message: expect.stringMatching(message) }
   await expect(demo.preview(action)).rejects.toMatchObject(refusal)
   await expect(demo.run(action)).rejects.toMatchObject(refusal)
@@ -62,7 +62,7 @@ test('an image of the same major version is a plain update', async () => {
   expect(title).toBe('Update orders to postgres:17.6?')
 })
 
-test('removing the app says that its database stays', async () => {
+test('the preview of removing an app mentions that its database is kept', async () => {
   const { consequences } = await demo.preview({ kind: 'app.remove', app: add.app })
   expect(consequences.map(({ text }) => text)).toContain('Its database orders keeps running, with all data.')
 })
@@ -90,7 +90,7 @@ const spec = rawSpec.parse({
   },
 })
 
-test('PostgreSQL 18 gets its volume one folder higher, and a rollback does not bring the old one back', async () => {
+test('PostgreSQL 18 mounts its volume at the parent folder, and a rollback to the old volume is rejected', async () => {
   const nodes = await demo.app.handlers.nodes.list({ connectionId: demo.connectionId }, demo.context)
   const [node] = nodes
   if (node === undefined) throw new Error('no node')

@@ -1,4 +1,4 @@
-// A database as it is now: its record, its data, and the container that runs it.
+// Looks up the current state of a database: its record, its data and its container.
 import {
   databaseIn,
   nodeOf,
@@ -29,7 +29,7 @@ export interface FoundDatabase {
   readonly state: ClusterState
 }
 
-/** Errors: `engine.notFound`, `input.invalid` at `service` for any other service. */
+/** Errors: `engine.notFound`, `input.invalid` at `service` if it is not a managed database. */
 export async function findDatabase(
   reference: string,
   { engine, tools, signal }: Asked,
@@ -44,7 +44,7 @@ export async function findDatabase(
   return { name: service.name, service, spec: raw.Spec, record, state: await tools.picture(signal) }
 }
 
-/** Null where an edit has left open where it lies. */
+/** Null if the service was edited so that its volume or node cannot be determined. */
 export function presentData({ service, spec, record, state }: FoundDatabase): StoredData | null {
   const volume = volumeOf(spec, record.engine)
   const node = nodeOf(service, state.nodes.values())
@@ -71,7 +71,7 @@ type Links = Pick<ActionTools, 'nodeHost'>
 export const engineOn = async (nodeId: string, links: Links, signal: AbortSignal): Promise<Engine> =>
   (await links.nodeHost(nodeId, signal)).engine(signal)
 
-/** Swarm would create an empty one in its place. Errors: `engine.notFound`, those of the node's link. */
+/** Swarm would replace a missing volume with an empty one. Errors: `engine.notFound`, node connection errors. */
 export async function refuseLost(
   data: StoredData,
   node: SwarmNode,
@@ -85,7 +85,7 @@ export async function refuseLost(
     })
 }
 
-/** As in `shop-postgres-17`, with a number behind it where the node has that already. */
+/** Appends a number if the node already has a volume with this name, as in `shop-postgres-17-2`. */
 export async function freeVolumeName(engine: Engine, wanted: string, signal: AbortSignal): Promise<string> {
   for (let number = 1; ; number += 1) {
     const name = number === 1 ? wanted : `${wanted}-${number}`
@@ -93,7 +93,7 @@ export async function freeVolumeName(engine: Engine, wanted: string, signal: Abo
   }
 }
 
-/** From the engine: the live picture may be a moment behind. */
+/** Queries Docker, because the cluster state can lag behind. */
 export const tasksOf = (engine: Engine, services: readonly string[], signal: AbortSignal): Promise<Task[]> =>
   services.length === 0
     ? Promise.resolve([])
@@ -105,14 +105,14 @@ export const tasksOf = (engine: Engine, services: readonly string[], signal: Abo
       )
 
 export interface Running {
-  /** Of its node. */
+  /** The engine of the container's node. */
   readonly engine: Engine
   readonly container: string
 }
 
 type Named = Pick<Service, 'id' | 'name'>
 
-/** Errors: `engine.conflict` where it does not run, those of the node's link. */
+/** Errors: `engine.conflict` if the database is not running, node connection errors. */
 export async function runningOf(
   manager: Engine,
   { id, name }: Named,
@@ -127,7 +127,7 @@ export async function runningOf(
   return { engine: await engineOn(task.nodeId, links, signal), container: task.containerId }
 }
 
-/** @param failure what it means where it fails. @returns its output. Errors: `host.commandFailed`. */
+/** Returns stdout. Errors: `host.commandFailed`. @param failure the start of the error message */
 export async function runIn(
   { engine, container }: Running,
   script: string,

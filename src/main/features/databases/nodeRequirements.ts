@@ -1,4 +1,4 @@
-// What MongoDB needs from a node, for the previews of adding and upgrading it.
+// Checks whether a node can run MongoDB, for the add and upgrade previews.
 import { z } from 'zod'
 import { byName } from '../../../shared/text/byName.ts'
 import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
@@ -31,7 +31,7 @@ export async function nodeWarnings(
   return mongoWarnings(image, node, kernel)
 }
 
-/** Pure. @param kernel empty if it is unknown */
+/** @param kernel empty if it is unknown */
 export function mongoWarnings(
   image: string,
   { hostname, architecture }: Pick<SwarmNode, 'hostname' | 'architecture'>,
@@ -53,7 +53,7 @@ export function mongoWarnings(
   const refusal = consequence(
     isCertain ? 'bad' : 'warn',
     `MongoDB ${major} ${isCertain ? 'does' : 'may'} not start on ${hostname}, which runs Linux ${version}.`,
-    `It refuses Linux 6.19 to 7.0.13, and some releases refuse all later kernels. Use mongo:${fallback} instead.`,
+    `It does not run on Linux 6.19 to 7.0.13, and some releases reject all later kernels. Use mongo:${fallback} instead.`,
   )
   return [...(isRefused ? [refusal] : []), ...(major < 5 ? [] : [processor])]
 }

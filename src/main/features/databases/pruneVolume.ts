@@ -1,4 +1,4 @@
-// Removes the volume that a database kept of another version.
+// Removes the volume that holds a database's data from another version.
 import { majorInWords } from '../../../shared/databases/databaseEngines.ts'
 import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
 import { consequence } from '../../core/actions/consequence.ts'
@@ -26,7 +26,7 @@ export const prune = defineAction<'database.prune'>({
           `${volume} on ${node} is deleted with its data.`,
           `${found.name} can no longer switch to ${majorInWords(found.record.engine, image)}.`,
         ),
-        consequence('ok', `${found.name} keeps running with its present data.`),
+        consequence('ok', `${found.name} keeps running with its current data.`),
       ],
       confirm: `Remove ${volume}`,
       destructive: true,
@@ -39,7 +39,7 @@ export const prune = defineAction<'database.prune'>({
     const found = await findDatabase(wish.service, asked)
     const { name, service, state } = found
     const data = otherData(found, volume)
-    // That of a node that has left is only forgotten.
+    // If the node has left the swarm, the volume is only removed from the record.
     const nodes = [...state.nodes.values()].some(({ hostname }) => hostname === data.node)
       ? [nodeWith(data, state)]
       : []
@@ -55,7 +55,7 @@ export const prune = defineAction<'database.prune'>({
           })
         }
         await changeService(await tools.engine(signal), service.id, { apply }, signal)
-        return { state: 'done', detail: `It no longer lists ${volume}` }
+        return { state: 'done', detail: `Removed the reference to ${volume}` }
       },
     }
     return inSteps(
@@ -64,7 +64,7 @@ export const prune = defineAction<'database.prune'>({
         action: { ...wish, service: name },
         undo: null,
         steps: [...nodes.map((node) => removingVolume({ volume, node }, asked.tools)), forgetting],
-        closing: { done: () => `${volume} is removed`, standing: () => `${name} keeps running` },
+        closing: { done: () => `${volume} was removed`, standing: () => `${name} keeps running` },
       },
     )
   },

@@ -1,5 +1,5 @@
-// Raises the major version of a database: with its clients stopped, it is dumped and loaded into a new volume. The old volume
-// stays, and until the new version has taken the app's login, any failure or stop leads back to it.
+// Upgrades a database to a new major version: stops its clients, dumps it and loads the dump into a new volume.
+// The old volume is kept. Until the new version accepts the app's credentials, any failure or cancel rolls back.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { majorInWords, majorOf, whyNotRaised } from '../../../shared/databases/databaseEngines.ts'
@@ -33,7 +33,7 @@ import { nodeWarnings } from './nodeRequirements.ts'
 import { removingVolume } from './removeParts.ts'
 import { servers } from './servers.ts'
 
-/** Errors: `input.invalid` at `image`, `engine.conflict` where it does not run or has clients that cannot be stopped. */
+/** Errors: `input.invalid` at `image`, `engine.conflict` if it is not running or its clients cannot be stopped. */
 async function planRaise(
   { service: reference, image }: ActionOf<'database.raise'>,
   asked: Asked,
@@ -78,7 +78,7 @@ export const raise = defineAction<'database.raise'>({
     const free = freeDisk(asked.tools).get(node.id)
     const clients = listed(stops.map((each) => each.name))
     return {
-      title: `Raise ${name} to ${will}?`,
+      title: `Upgrade ${name} to ${will}?`,
       intro: '',
       consequences: [
         ...(await nodeWarnings(record.engine, wish.image, node, asked)),
@@ -86,12 +86,12 @@ export const raise = defineAction<'database.raise'>({
           ? consequence('ok', 'No running service can write to it.')
           : consequence(
               'bad',
-              `${clients} ${stops.length === 1 ? 'is' : 'are'} stopped until the new version runs.`,
-              'That takes as long as the dump and the load. No write is lost.',
+              `${clients} ${stops.length === 1 ? 'is' : 'are'} stopped until the new version is running.`,
+              'The downtime lasts as long as the dump and the load. No writes are lost.',
             ),
         consequence(
           'busy',
-          `All data and logins are dumped and loaded into the new volume ${volume} on ${node.hostname}.`,
+          `All data and users are dumped and loaded into the new volume ${volume} on ${node.hostname}.`,
           record.engine === 'postgres'
             ? 'Settings made with ALTER SYSTEM or in postgresql.conf are not copied.'
             : '',
@@ -103,11 +103,11 @@ export const raise = defineAction<'database.raise'>({
         ),
         consequence(
           'ok',
-          `${old.volume} stays as it is.`,
-          `If the load or the login fails, ${name} goes on with ${was}.`,
+          `${old.volume} is not changed.`,
+          `If the load or the login check fails, ${name} stays on ${was}.`,
         ),
       ],
-      confirm: `Raise to ${will}`,
+      confirm: `Upgrade to ${will}`,
       destructive: stops.length > 0,
       typedName: null,
       note: 'Can be undone with Switch.',
@@ -154,7 +154,7 @@ export const raise = defineAction<'database.raise'>({
               signal,
             ))
           )
-            throw new AppError('engine.conflict', `Someone else created ${volume} meanwhile.`)
+            throw new AppError('engine.conflict', `Another process created ${volume} in the meantime.`)
           reached = 'volume'
           const { folder } = layoutOf(record.engine, wish.image)
           const { kind } = servers[record.engine]
@@ -199,7 +199,7 @@ export const raise = defineAction<'database.raise'>({
       },
     }
     const goingBack: Step = {
-      title: `Keep ${was} if that failed`,
+      title: `Roll back to ${was} if the upgrade failed`,
       always: true,
       async *take(around, signal) {
         if (reached === 'end' || reached === 'nothing') return { state: 'skipped', detail: 'Not needed' }
@@ -210,7 +210,7 @@ export const raise = defineAction<'database.raise'>({
           reached = 'volume'
         }
         yield* removingVolume({ volume, node }, tools).take(around, signal)
-        return { state: 'done', detail: `${volume} is removed` }
+        return { state: 'done', detail: `${volume} was removed` }
       },
     }
     return inSteps(database, {
@@ -236,7 +236,7 @@ export const raise = defineAction<'database.raise'>({
           reached === 'end'
             ? `${name} runs ${will}`
             : reached === 'switch'
-              ? `The data of ${name} is unchanged in ${old.volume}; switch to it on the page of ${record.app}`
+              ? `The data of ${name} is unchanged in ${old.volume}; switch to it on the ${record.app} page`
               : `${name} still runs ${was}, with all its data`,
       },
     })

@@ -1,4 +1,4 @@
-// Removes a database. Unless its data goes too, its secret stays and says where that data is.
+// Removes a database. If its data is kept, so is its secret, whose labels record where the data is.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { engines } from '../../../shared/databases/databaseEngines.ts'
 import { keptLabel, secretOf } from '../../../shared/databases/databaseRecord.ts'
@@ -12,7 +12,7 @@ import { inSteps } from './databaseSteps.ts'
 import { engineOn, findDatabase, nodeWith, presentData, unplaced } from './findDatabase.ts'
 import { removingNetwork, removingSecret, removingService, removingVolume } from './removeParts.ts'
 
-/** Errors: `engine.notFound`; with its data, `engine.conflict` where that cannot be found, and those of the node's link. */
+/** Errors: `engine.notFound`. With `withData`, also `engine.conflict` if the data is not found, and connection errors. */
 async function planRemoval({ service, withData }: ActionOf<'database.remove'>, asked: Asked) {
   const found = await findDatabase(service, asked)
   const data = presentData(found)
@@ -44,14 +44,14 @@ export const remove = defineAction<'database.remove'>({
           ? consequence('bad', `All data is deleted: ${volumes}.`)
           : consequence(
               'ok',
-              `The data stays${volumes && `: ${volumes}`}.`,
+              `The data is kept${volumes && `: ${volumes}`}.`,
               data === null
                 ? ''
-                : `So does the secret ${secretOf(name)}. Add a database named ${name} to use both again.`,
+                : `The secret ${secretOf(name)} is also kept. Add a database named ${name} to reuse both.`,
             ),
         consequence(
           'idle',
-          'Its backups stay.',
+          'Its backups are kept.',
           'If a rule backs it up by name, remove that rule in Automation.',
         ),
       ],
@@ -65,10 +65,10 @@ export const remove = defineAction<'database.remove'>({
     const { name, service, record, data, going, detach } = await planRemoval(wish, asked)
     const { engine, app, prefix, passwordAs, others } = record
     const noting: Step = {
-      title: `Note on ${secretOf(name)} where the data is`,
+      title: `Record the data location on ${secretOf(name)}`,
       async *take(tools, signal) {
         yield { detail: '' }
-        if (data === null) return { state: 'skipped', detail: 'That is not known' }
+        if (data === null) return { state: 'skipped', detail: 'The location is unknown' }
         const labels = keptLabel({ name, engine, data, others })
         const label = { kind: 'secret.labels', secret: secretOf(name), labels } as const
         await unlessGone(labelObject(await tools.engine(signal), label, signal))
@@ -92,8 +92,8 @@ export const remove = defineAction<'database.remove'>({
       ],
       closing: {
         done: () =>
-          wish.withData ? `${name} and its data are removed` : `${name} is removed; its data stays`,
-        standing: () => `${name} is not fully removed`,
+          wish.withData ? `${name} and its data were removed` : `${name} was removed; its data was kept`,
+        standing: () => `${name} was not fully removed`,
       },
     })
   },

@@ -1,4 +1,4 @@
-// The steps that remove the parts of a database. A part that is gone already is no error.
+// Steps that remove a database's resources. A resource that no longer exists is not an error.
 import { secretOf } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -14,7 +14,7 @@ import { refuseMounted, removeVolume } from '../storage/index.ts'
 import { unlessGone } from './appAccess.ts'
 import { engineOn } from './findDatabase.ts'
 
-/** Containers let go of a volume or network some time after their task has ended; milliseconds. */
+/** Containers release a volume or network some time after their task has stopped. */
 const lettingGoMs = 20_000
 
 async function onceFree<T>(removal: () => Promise<T>, signal: AbortSignal): Promise<T> {
@@ -30,7 +30,6 @@ async function onceFree<T>(removal: () => Promise<T>, signal: AbortSignal): Prom
   })
 }
 
-/** What others still use stays. */
 const unlessUsed = (
   title: string,
   remove: (engine: Engine, signal: AbortSignal) => Promise<unknown>,
@@ -43,7 +42,7 @@ const unlessUsed = (
       return { state: 'done', detail: 'Removed' }
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'object.inUse') throw error
-      return { state: 'skipped', detail: `It stays: ${error.message}` }
+      return { state: 'skipped', detail: `Not removed: ${error.message}` }
     }
   },
 })
@@ -78,6 +77,6 @@ export const removingVolume = (
     await refuseMounted(await tools.engine(signal), [volume], signal)
     const engine = await engineOn(node.id, links, signal)
     const wasThere = await onceFree(() => removeVolume(engine, volume, true, signal), signal)
-    return { state: 'done', detail: wasThere ? 'Removed with its data' : 'It was gone already' }
+    return { state: 'done', detail: wasThere ? 'Removed with its data' : 'Already removed' }
   },
 })

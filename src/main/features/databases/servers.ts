@@ -3,16 +3,16 @@ import { loginName, type DatabaseEngine } from '../../../shared/databases/databa
 import type { DatabaseKind } from '../backups/index.ts'
 
 export interface Server {
-  /** How backups dump and load it. */
+  /** Selects the dump and load tools. */
   readonly kind: DatabaseKind
-  /** For its first start, with the password in this file. */
+  /** Variables for the first start. */
   readonly env: (file: string) => Readonly<Record<string, string>>
   readonly args?: (file: string) => string[]
-  /** Where its volume is mounted, and the variables that say so. */
+  /** The volume's mount path, and the variables that point the server to it. */
   readonly layout: (major: string) => { readonly folder: string; readonly env?: Record<string, string> }
-  /** Over TCP: the server that sets up a new volume takes no such connections. Passes with a changed password, too. */
+  /** Health check. Uses TCP, which the image's setup server does not accept. Passes even if the password changed. */
   readonly check: (file: string) => string
-  /** Runs in a new version after the load, and fails unless the app's login works. */
+  /** Runs in the upgraded server after the load. Fails unless the app's credentials work. */
   readonly afterLoad: (file: string) => string
 }
 
@@ -20,13 +20,13 @@ export const servers: Readonly<Record<DatabaseEngine, Server>> = {
   postgres: {
     kind: 'postgres',
     env: (file) => ({ POSTGRES_USER: loginName, POSTGRES_DB: loginName, POSTGRES_PASSWORD_FILE: file }),
-    // PGDATA is set so that the data lies in the volume, whatever the image's default is.
+    // PGDATA keeps the data in the volume, regardless of the image's default.
     layout: (major) =>
       Number(major) < 18
         ? { folder: '/var/lib/postgresql/data', env: { PGDATA: '/var/lib/postgresql/data' } }
         : { folder: '/var/lib/postgresql', env: { PGDATA: `/var/lib/postgresql/${major}/docker` } },
     check: () => `pg_isready -q -h 127.0.0.1 -U ${loginName}`,
-    // 127.0.0.1 needs no password. A dump holds no statistics, without which queries are slow.
+    // Connect by hostname, because 127.0.0.1 needs no password. Analyze, because dumps have no planner statistics.
     afterLoad: (file) =>
       `PGPASSWORD=$(cat ${file}) psql -h "$(hostname)" -U ${loginName} -d postgres -qc 'SELECT 1' && ` +
       `vacuumdb -U ${loginName} --all --analyze-only --quiet`,
@@ -42,7 +42,7 @@ export const servers: Readonly<Record<DatabaseEngine, Server>> = {
     }),
     layout: () => ({ folder: '/var/lib/mysql' }),
     check: (file) => `MYSQL_PWD=$(cat ${file}) mariadb-admin -h 127.0.0.1 -u ${loginName} ping`,
-    // The dump brings the system tables of the old version.
+    // The dump contains the old version's system tables.
     afterLoad: (file) =>
       `export MYSQL_PWD=$(cat ${file}); mariadb-upgrade -u root --force --upgrade-system-tables --silent && ` +
       `mariadb -h 127.0.0.1 -u ${loginName} -e 'DO 1'`,
@@ -50,7 +50,7 @@ export const servers: Readonly<Record<DatabaseEngine, Server>> = {
   redis: {
     kind: 'redis',
     env: () => ({}),
-    // It reads no password from a file. The image's entry point drops root.
+    // Redis cannot read its password from a file. The image's entrypoint drops root privileges.
     args: (file) => [
       'sh',
       '-c',
@@ -64,7 +64,7 @@ export const servers: Readonly<Record<DatabaseEngine, Server>> = {
     kind: 'mongodb',
     env: (file) => ({ MONGO_INITDB_ROOT_USERNAME: loginName, MONGO_INITDB_ROOT_PASSWORD_FILE: file }),
     layout: () => ({ folder: '/data/db' }),
-    // Its shell takes a second of a core to start.
+    // Only check the port, because the MongoDB shell takes a second of CPU time to start.
     check: () => 'port',
     afterLoad: (file) =>
       `printf "password: '%s'\\n" "$(cat ${file})" | mongodump --config /dev/stdin --username ${loginName} ` +

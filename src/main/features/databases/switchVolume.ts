@@ -1,4 +1,4 @@
-// Runs a database with the volume and the image of another version that it had: the way back after a raise, and forth again.
+// Switches a database to the volume and image of another of its versions, to undo or redo an upgrade.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { majorInWords } from '../../../shared/databases/databaseEngines.ts'
 import type { StoredData } from '../../../shared/databases/databaseRecord.ts'
@@ -46,11 +46,11 @@ export const switchVersion = defineAction<'database.switch'>({
       consequences: [
         consequence(
           'bad',
-          `${name} gets the data of ${wanted.until.slice(0, 16).replace('T', ' ')} UTC, from ${wanted.volume}.`,
-          'Everything written since then is missing.',
+          `${name} switches to its data as of ${wanted.until.slice(0, 16).replace('T', ' ')} UTC, from ${wanted.volume}.`,
+          'Data written since then is not in that volume.',
         ),
-        consequence('busy', `${name} restarts: its clients lose their connections for some seconds.`),
-        consequence('ok', `${present.volume} keeps the present data.`),
+        consequence('busy', `${name} restarts, so its clients are disconnected for a few seconds.`),
+        consequence('ok', `The current data is kept in ${present.volume}.`),
       ],
       confirm: `Switch to ${will}`,
       destructive: true,

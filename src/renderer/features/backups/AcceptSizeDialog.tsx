@@ -43,7 +43,7 @@ function AcceptSize({ connectionId, data: { dataId, copies }, onAccepted, onClos
         ...released,
         {
           tone: 'ok',
-          text: 'The alert ends, and later backups are compared with the newest one.',
+          text: 'The alert is resolved, and later backups are compared with the newest one.',
           detail: '',
         },
       ]}

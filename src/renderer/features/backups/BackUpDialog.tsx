@@ -22,7 +22,7 @@ import { useBackups, useDemoBlock } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 export type WantedData =
-  /** None: everything that is not excluded. */
+  /** An empty list means all data that is not excluded. */
   | { readonly kind: 'sources'; readonly sources: readonly DataSource[] }
   | { readonly kind: 'services'; readonly names: readonly string[] }
   | { readonly kind: 'stack'; readonly name: string }
@@ -48,7 +48,7 @@ interface EditedRule {
 type Meanwhile = BackupAction['meanwhile']
 
 const meanwhileWords: readonly { readonly value: Meanwhile; readonly label: string }[] = [
-  { value: 'run', label: 'Let services run' },
+  { value: 'run', label: 'Keep services running' },
   { value: 'pause', label: 'Pause the containers that write' },
   { value: 'stop', label: 'Stop the services that write' },
 ]
@@ -120,7 +120,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
     const covered = new Set(reading?.data.flatMap((each) => (isWanted(wanted, each) ? each.services : [])))
     return wanted.names.filter((name) => !covered.has(name))
   }, [wanted, reading])
-  // The sources of selected services are fixed here, so they must include the slowest node's.
+  // The sources of selected services are resolved only once, so wait until every node has responded.
   const isFound =
     wanted.kind === 'sources' || reading?.ended === true || (wanted.kind === 'stack' && found.length > 0)
   const usual =
@@ -137,7 +137,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
   const backup = useMemo(
     (): BackupAction => ({
       kind: 'backup.create',
-      // A rule then also takes what the stack gets later.
+      // Naming the stack lets a rule include data that is added to it later.
       ...(wanted.kind === 'stack' ? { sources: [], stack: wanted.name } : { sources: [...found] }),
       ...(reportedServices.length === 0 ? {} : { reportedServices }),
       destination,
@@ -161,7 +161,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
   if (isAdding || (destinations.length === 0 && !chosen))
     return (
       <div className={classes.form}>
-        <p className={classes.intro}>Choose where to keep backups first.</p>
+        <p className={classes.intro}>First, choose where to store backups.</p>
         <DestinationForm
           destination={null}
           onSaved={(name) => {
@@ -188,9 +188,9 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
           {unread.length > 0 &&
             ` The volumes of ${unread.join(', ')} could not be read, so its data may be there.`}
           {unsupported.length > 0 &&
-            ` These mounts are not supported, so their data is in no backup: ${unsupported.join(', ')}.`}
+            ` These mounts are not supported, so their data is not backed up: ${unsupported.join(', ')}.`}
         </p>
-        <div className={classes.foot}>
+        <div className={classes.footer}>
           <span className={classes.note} />
           <Button variant="default" size="md" onClick={control.close} data-autofocus>
             Close
@@ -233,8 +233,8 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
           {...searched}
         />
       )}
-      <div className={classes.beside}>
-        <Select label="Keep it in" data={names} {...form.field('chosen')} value={destination} autoFocus />
+      <div className={classes.inlineRow}>
+        <Select label="Destination" data={names} {...form.field('chosen')} value={destination} autoFocus />
         <DisabledReason reason={demoBlock}>
           <Button variant="default" onClick={() => setAdding(true)}>
             New destination…
@@ -256,7 +256,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
             error={isCount(copies, 1, 1000) ? undefined : 'Enter 1 to 1000.'}
           />
           <NumberInput
-            label="Keep all younger than (days)"
+            label="Keep all newer than (days)"
             {...form.field('days')}
             min={0}
             max={3650}

@@ -1,4 +1,4 @@
-// All data of the cluster: which has a backup, how old it is, where it is kept, and whether it restores.
+// Lists the cluster's volumes and databases with the status, age, destination and test result of their backups.
 import { Button, Menu } from '@mantine/core'
 import { IconArchive, IconMapPin } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
@@ -40,7 +40,7 @@ const facets: readonly Facet<BackedData>[] = [
   { id: 'stack', label: 'Stack', kind: 'menu', of: ({ stack }) => stack ?? 'none' },
   {
     id: 'kept',
-    label: 'Kept in',
+    label: 'Destination',
     kind: 'menu',
     of: ({ copies }) => (copies.length === 0 ? 'nowhere' : copies.map(({ destination }) => destination)),
   },
@@ -84,7 +84,9 @@ export function BackupsPage() {
       const present = rows.filter(({ state }) => state !== 'unused')
       return (
         <DisabledReason
-          reason={blocked ?? (present.length === 0 ? 'None of them is in use in this cluster' : null)}
+          reason={
+            blocked ?? (present.length === 0 ? 'The selected data is not in use in this cluster' : null)
+          }
         >
           <Button size="xs" variant="default" onClick={() => backUpRows(present)}>
             Back up…
@@ -140,14 +142,12 @@ export function BackupsPage() {
           title="No backups yet."
           action={
             hasDestination ? undefined : (
-              <Button onClick={() => openDestinations(connectionId, again, true)}>
-                Choose where to keep them…
-              </Button>
+              <Button onClick={() => openDestinations(connectionId, again, true)}>Add a destination…</Button>
             )
           }
         >
-          No service of this cluster keeps data in a volume. Volumes and databases in use appear here by
-          themselves.
+          No service in this cluster stores data in a volume. Volumes and databases appear here automatically
+          once they are in use.
         </EmptyState>
       }
     >
@@ -223,7 +223,7 @@ function Summary({ reading, onChoose }: { readonly reading: BackupsReading; read
       </span>
       {destinations.length === 0 && (
         <Button size="xs" variant="subtle" onClick={onChoose}>
-          Choose where to keep backups…
+          Add a backup destination…
         </Button>
       )}
       {destinations
@@ -236,7 +236,7 @@ function Summary({ reading, onChoose }: { readonly reading: BackupsReading; read
       {broken.map(({ name, problem }) => (
         <span key={name}>
           {name}: {problem?.message}{' '}
-          {isAvailable(problem) ? problem?.hint : 'Its backups are listed as last seen.'}
+          {isAvailable(problem) ? problem?.hint : 'Showing its last known backups.'}
         </span>
       ))}
     </div>

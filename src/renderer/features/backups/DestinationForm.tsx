@@ -1,4 +1,4 @@
-// Where backups are kept: a folder, an SSH host or S3 storage. It is tried before it is saved; what is wrong stands at its field.
+// Form for a backup destination: a folder, an SSH host or S3 storage. The destination is tested before it is saved.
 import { PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
 import type { DestinationState } from '../../../shared/model/backupReading.ts'
@@ -25,7 +25,7 @@ import { useSecretsKept } from '../connections/secretsKept.ts'
 import dialog from '../connections/Dialog.module.css'
 
 export interface DestinationFormProps {
-  /** Null for a new one. */
+  /** Null when adding a destination. */
   readonly destination: DestinationState | null
   readonly onSaved: (name: string) => void
   readonly onCancel: () => void
@@ -87,7 +87,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
     <form className={dialog.form} onSubmit={form.onSubmit(save)} noValidate>
       {isNew && (
         <SegmentedControl
-          aria-label="Where"
+          aria-label="Destination type"
           {...form.field('kind')}
           data={kinds.map((each) => ({ ...each }))}
         />
@@ -106,7 +106,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           kind="folder"
           label="Folder"
           placeholder="/mnt/backups"
-          description="On the machine that runs Swarmdeck, such as a mounted disk or share."
+          description="A folder on the computer that runs Swarmdeck, such as a mounted disk or share."
           {...form.field('path')}
         />
       )}
@@ -124,7 +124,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
               secretKnown={!isNew}
             />
           </fieldset>
-          {text('path', 'Folder there', '/srv/backups')}
+          {text('path', 'Remote folder', '/srv/backups')}
           <JumpFields
             jump={typed.ssh.jump}
             onChange={(jump) => set({ ssh: { ...typed.ssh, jump } })}
@@ -159,8 +159,8 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           label="Passphrase"
           description={
             isEncrypted
-              ? 'It cannot be changed, because older backups need it. Enter it again if it is not kept.'
-              : 'Keep it somewhere else, too: without it, nobody can restore these backups.'
+              ? 'It cannot be changed, because older backups need it. Enter it again if it is no longer stored.'
+              : 'Store it in a safe place. Without it, these backups cannot be restored.'
           }
           placeholder={isEncrypted ? 'Leave empty to keep the saved one' : ''}
           {...form.text('passphrase')}
@@ -176,7 +176,9 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           visibilityToggleButtonProps={{ 'aria-label': 'Show the repeated passphrase' }}
         />
       )}
-      {failure !== null && hostKey === null && <ErrorNotice error={failure} title="It was not saved." />}
+      {failure !== null && hostKey === null && (
+        <ErrorNotice error={failure} title="The destination was not saved." />
+      )}
       {hostKey !== null && (
         <FirstContactDialog
           name={typed.name.trim() || hostKey.host}
@@ -191,7 +193,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
         isPending={form.isPending}
         note={
           kind === 'folder' && !typed.encrypts
-            ? 'A small file is written, read and removed first.'
+            ? 'Swarmdeck tests the folder by writing, reading and removing a small file.'
             : kept &&
               `${kind === 'folder' ? 'Passphrase' : 'Credentials'}: ${kept.charAt(0).toLowerCase()}${kept.slice(1)}`
         }
@@ -249,7 +251,7 @@ function read(typed: Typed, destination: DestinationState | null): Validated<Dra
   return parsed.success && Object.keys(errors).length === 0 ? { data: parsed.data } : { errors }
 }
 
-/** Where an error that main names (`place.bucket`) stands in the form. */
+/** Maps a field path from the main process, such as `place.bucket`, to the form's field name. */
 function placeOf(field: string): string {
   const path = field.replace(/^place\./, '').split('.')
   if (path[0] !== 'endpoint') return path[0] ?? 'name'

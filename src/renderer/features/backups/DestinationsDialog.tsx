@@ -1,4 +1,4 @@
-// All destinations: how each is, what it holds, and its form.
+// Lists, adds, edits and removes backup destinations.
 import { Button } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -23,7 +23,6 @@ import classes from './Backups.module.css'
 
 const destinationsKey = ['backupDestinations'] as const
 
-/** @param onChanged after each change @param isFirst begins with the form of a new one */
 export function openDestinations(connectionId: string, onChanged: () => void, isFirst = false): void {
   openDialog(
     isFirst ? 'Where to keep backups' : 'Destinations',
@@ -72,8 +71,8 @@ function Destinations({ connectionId, onChanged, onClose, isFirst }: Destination
   return (
     <div className={classes.form}>
       {list.error !== null && <ErrorNotice error={errorData(list.error)} />}
-      {list.isPending && <LoadingRows label="Reading the destinations" rows={2} />}
-      {list.data?.length === 0 && <p className={classes.intro}>There is none yet.</p>}
+      {list.isPending && <LoadingRows label="Loading destinations" rows={2} />}
+      {list.data?.length === 0 && <p className={classes.intro}>No destinations yet.</p>}
       {list.data !== undefined && list.data.length > 0 && (
         <Barred reason={blocked}>
           <ul className={classes.destinations} aria-label="Destinations">
@@ -90,7 +89,7 @@ function Destinations({ connectionId, onChanged, onClose, isFirst }: Destination
           </ul>
         </Barred>
       )}
-      <div className={classes.foot}>
+      <div className={classes.footer}>
         <span className={classes.note} />
         <Button variant="default" size="md" onClick={onClose}>
           Close
@@ -120,8 +119,8 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
         <div className={classes.destination} role="alert">
           <strong>Remove {name}?</strong>
           <span>
-            Its backups stay where they are, but are no longer listed.
-            {encrypted && ' Swarmdeck forgets the passphrase: without it, nobody can restore them.'}
+            Its backups are not deleted, but are no longer listed.
+            {encrypted && ' The saved passphrase is deleted. Without it, the backups cannot be restored.'}
           </span>
         </div>
         <Button key="keep" size="xs" variant="default" onClick={() => setAsking(false)} autoFocus>
@@ -142,7 +141,7 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
           {encrypted && ', encrypted'}
           {seenAt !== null && (
             <>
-              , seen <RelativeTime at={seenAt} suffix="ago" />
+              , last seen <RelativeTime at={seenAt} suffix="ago" />
             </>
           )}
         </span>

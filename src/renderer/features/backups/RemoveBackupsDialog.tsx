@@ -41,12 +41,12 @@ function RemoveBackups({ connectionId, data: { name, copies }, onClose }: Remove
           Backups made by an earlier version of Swarmdeck are never deleted automatically.
         </p>
       )}
-      <div className={classes.copies} role="group" aria-label="Backups">
+      <div className={classes.backupList} role="group" aria-label="Backups">
         {copies.map((copy) => {
           const status = copyStatus(copy)
           const isSelected = selected.includes(copy)
           return (
-            <label key={`${copy.destination} ${copy.path}`} className={classes.copy}>
+            <label key={`${copy.destination} ${copy.path}`} className={classes.backupRow}>
               <input
                 type="checkbox"
                 checked={isSelected}
@@ -54,7 +54,7 @@ function RemoveBackups({ connectionId, data: { name, copies }, onClose }: Remove
                   setSelected(isSelected ? selected.filter((each) => each !== copy) : [...selected, copy])
                 }
               />
-              <span className={classes.when}>{formatExact(copy.createdAt)}</span>
+              <span className={classes.timestamp}>{formatExact(copy.createdAt)}</span>
               {status !== null && <StatusWord status={status.status}>{status.word}</StatusWord>}
               <span>
                 {[copy.origin && ORIGINS[copy.origin], formatBytes(copy.bytes), copy.destination]
@@ -65,7 +65,7 @@ function RemoveBackups({ connectionId, data: { name, copies }, onClose }: Remove
           )
         })}
       </div>
-      <div className={classes.foot}>
+      <div className={classes.footer}>
         <span className={classes.note}>
           <Checkbox
             label="Select all"

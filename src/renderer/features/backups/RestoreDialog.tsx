@@ -43,7 +43,7 @@ interface RestoreValues {
 
 const keyOf = ({ destination, path }: CopySummary): string => `${destination} ${path}`
 
-/** As in `23dec`. */
+/** For example, `23dec`. */
 const dayIn = (iso: string): string =>
   new Date(iso)
     .toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })
@@ -65,7 +65,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const act = useAct(connectionId)
   const picture = useLiveCluster(connectionId)?.get()
   const nodes = [...(picture?.nodes ?? [])]
-  // Also where the data is gone: a service whose node was lost needs it most.
+  // Includes services whose data is gone, because a service on a lost node needs a restore the most.
   const users = (picture?.services ?? []).filter((service) => data.services.includes(service.name))
   const services = users.map((service) => service.name).join(', ')
   // Computed once, so that a change in the cluster does not change the form while the user reads it.
@@ -102,14 +102,14 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
       provisional={`Restore ${name}`}
       isReady={errors?.['into'] === undefined}
     >
-      <div className={classes.halves}>
-        <fieldset className={classes.half}>
+      <div className={classes.columns}>
+        <fieldset className={classes.column}>
           <legend>
-            Backup from <span className={typography.faint}>{copies.length} kept</span>
+            Backup from <span className={typography.faint}>{copies.length} available</span>
           </legend>
-          <div className={classes.copies} tabIndex={-1}>
+          <div className={classes.backupList} tabIndex={-1}>
             {copies.map((each) => (
-              <label key={keyOf(each)} className={classes.copy} data-chosen={each === copy || undefined}>
+              <label key={keyOf(each)} className={classes.backupRow} data-chosen={each === copy || undefined}>
                 <input
                   type="radio"
                   name="copy"
@@ -117,14 +117,14 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   onChange={() => form.set({ chosen: keyOf(each) })}
                   data-autofocus={each === first || undefined}
                 />
-                <span className={classes.when}>{formatExact(each.createdAt)}</span>
+                <span className={classes.timestamp}>{formatExact(each.createdAt)}</span>
                 <BackupStatus copy={each} />
                 <span>{formatBytes(each.bytes)}</span>
               </label>
             ))}
           </div>
           <span className={typography.faint}>
-            {kindWords(data)}, kept in {copy.destination}. The backup itself stays as it is.
+            {kindWords(data)}, stored in {copy.destination}. Restoring does not change the backup.
           </span>
           {copy.undersized === true && (
             <StatusWord status="warn">
@@ -137,7 +137,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
             <StatusWord status="warn">A newer backup exists</StatusWord>
           )}
           {copy.tested === undefined && isUsable(copy) && (
-            <span className={classes.beside}>
+            <span className={classes.inlineRow}>
               <StatusWord status="warn">This backup has never been restored</StatusWord>
               <Button
                 size="xs"
@@ -152,9 +152,9 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
             </span>
           )}
         </fieldset>
-        <fieldset className={classes.half}>
+        <fieldset className={classes.column}>
           <legend>Restore into</legend>
-          <label className={classes.into} data-chosen={!isInPlace || undefined}>
+          <label className={classes.targetOption} data-chosen={!isInPlace || undefined}>
             <input
               type="radio"
               name="into"
@@ -186,7 +186,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
               {isUsed && <Checkbox label={`Then move ${services} to it`} {...form.checkbox('move')} />}
             </>
           )}
-          <label className={classes.into} data-chosen={isInPlace || undefined}>
+          <label className={classes.targetOption} data-chosen={isInPlace || undefined}>
             <input
               type="radio"
               name="into"
@@ -201,7 +201,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   ? `${data.node ?? copy.node} cannot be reached.`
                   : isUsed
                     ? `Replaces the current data of ${services}. The earlier data is kept in ${isShare ? 'a hidden folder on the share' : 'another volume'}.`
-                    : 'No service of this cluster uses this data now.'}
+                    : 'No service in this cluster currently uses this data.'}
               </small>
             </div>
           </label>

@@ -1,4 +1,3 @@
-// The columns of the table of backups.
 import { Button } from '@mantine/core'
 import type { BackedData } from '../../../shared/model/backupReading.ts'
 import { Dash } from '../../ui/Dash.tsx'
@@ -12,7 +11,7 @@ import { keptIn, kindWords, lastGood, lastTest, stateOrder, stateWords } from '.
 import classes from './Backups.module.css'
 
 interface Deeds {
-  /** Why nothing can be done now; null: it can. */
+  /** Why the actions are disabled, or null if they are enabled. */
   readonly blocked: string | null
   readonly onBackUp: (data: BackedData) => void
   readonly onAcceptSize: (data: BackedData) => void
@@ -88,12 +87,12 @@ export const backupColumns = ({
     sortBy: sizeOf,
     cell: (data) => {
       const size = sizeOf(data)
-      return size === null ? <Dash label="not counted" /> : formatBytes(size)
+      return size === null ? <Dash label="not measured" /> : formatBytes(size)
     },
   },
   {
     id: 'kept',
-    label: 'Kept in',
+    label: 'Destination',
     width: 110,
     characters: (data) => keptIn(data).length,
     sortBy: (data) => keptIn(data) || null,
@@ -102,7 +101,7 @@ export const backupColumns = ({
   },
   {
     id: 'copies',
-    label: 'Copies',
+    label: 'Backups',
     width: 64,
     align: 'right',
     priority: 3,
@@ -135,7 +134,7 @@ export const backupColumns = ({
     align: 'right',
     hideable: false,
     cell: (data) => (
-      <span className={classes.deeds}>
+      <span className={classes.rowActions}>
         {data.state === 'undersized' && (
           <Button
             size="xs"

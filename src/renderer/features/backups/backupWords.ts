@@ -1,4 +1,4 @@
-// How data and its backups are called.
+// Labels and formatting for backups and the data they cover.
 import { isUsable, type DataKind, type DataSource } from '../../../shared/model/backup.ts'
 import type { BackedData, CopySummary, DestinationState } from '../../../shared/model/backupReading.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
@@ -45,7 +45,7 @@ const kinds: Readonly<Record<DataKind, string>> = {
   mongodb: 'MongoDB',
   redis: 'Redis',
 }
-/** As in `Volume on node4` and `PostgreSQL 17`. */
+/** For example, `Volume on node4` or `PostgreSQL 17`. */
 export function kindWords({ kind, node, image, version, share }: BackedData): string {
   if (typeof share === 'string') return `Share ${share}`
   if (kind === 'volume') return node === null ? kinds.volume : `Volume on ${node}`
@@ -60,20 +60,19 @@ export const idOf = ({ cluster, otherSwarmId, dataId, name }: BackedData): strin
 export const keptIn = ({ copies }: BackedData): string =>
   [...new Set(copies.map(({ destination }) => destination))].sort().join(', ')
 
-/** The latest test of any of its copies. */
 export const lastTest = ({ copies }: BackedData): CopySummary['tested'] =>
   copies
     .flatMap(({ tested, earlierTest }) => tested ?? earlierTest ?? [])
     .sort((a, b) => b.at.localeCompare(a.at))[0]
 
 export function placeWords({ place }: Pick<DestinationState, 'place'>): string {
-  if (place.kind === 'folder') return `${place.path} on the machine with Swarmdeck`
+  if (place.kind === 'folder') return `${place.path} on the computer that runs Swarmdeck`
   if (place.kind === 's3')
     return `${[place.bucket, place.folder].filter(Boolean).join('/')} at ${place.url.replace(/^https?:\/\//, '')}`
   return place.endpoint.kind === 'ssh' ? `${place.path} on ${place.endpoint.user}@${place.endpoint.host}` : ''
 }
 
-/** Of a volume: what each node has under its name. */
+/** One source for each node that has a volume of this name. */
 export const sourcesOf = ({ name, on }: Volume): DataSource[] =>
   on.map(({ hostname }) => ({ kind: 'volume', volume: name, node: hostname }))
 

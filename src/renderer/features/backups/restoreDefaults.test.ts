@@ -20,7 +20,7 @@ const node = (hostname: string, more: Parameters<typeof sampleNode>[0] = {}) =>
 const running = sampleService({ desired: 1, running: 1 })
 const down = sampleService({ desired: 1, running: 0, constraints: ['node.hostname==node2'] })
 
-describe('the restore dialog proposes', () => {
+describe('the restore dialog defaults to', () => {
   it('the newest backup that is not known to be bad, even if an older one was tested', () => {
     const copies = [
       backup('missing', { fileProblem: 'missing' }),

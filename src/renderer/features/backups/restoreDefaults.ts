@@ -1,4 +1,4 @@
-// What the restore dialog proposes. Pure.
+// Default values for the restore dialog.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
 import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'

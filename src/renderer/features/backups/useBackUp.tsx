@@ -1,4 +1,4 @@
-// Opens the dialog that backs up a volume, what a service or stack keeps, or everything.
+// Opens the backup dialog for volumes, services, a stack or all data.
 import { useCallback } from 'react'
 import { useConnectionId } from '../../api/cluster.ts'
 import { openDialog } from '../../ui/openDialog.tsx'

@@ -1,4 +1,4 @@
-// The data of a cluster with its backups, read again every minute.
+// Loads a cluster's data and backups, and refreshes them every minute.
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { BackupsReading } from '../../../shared/model/backupReading.ts'

@@ -64,7 +64,7 @@ function DataChoice({ connectionId, service, found, onClose }: DataChoiceProps) 
           ))}
         </ul>
       )}
-      <div className={classes.foot}>
+      <div className={classes.footer}>
         <span className={classes.note} />
         <Button variant="default" size="md" onClick={onClose} data-autofocus>
           Close

@@ -1,4 +1,5 @@
-// Adds a database to an app. Every field has a proposal: a free name and prefix, the newest version, the node with the most room.
+// Adds a database to an app. Defaults to an unused name and prefix, the newest version and the node with the most
+// free disk space.
 import { Autocomplete, Select, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import {
@@ -46,13 +47,13 @@ interface AddDatabaseDialogProps {
 
 interface Form extends Pick<Access, 'passwordAs'> {
   readonly name: string
-  /** Left out: what is proposed. */
+  /** The following fields are undefined until the user overrides the default. */
   readonly image?: string
   readonly node?: string
   readonly prefix?: string
 }
 
-/** `usual`, else `other`, else that with a number. */
+/** Tries `preferred`, then `fallback`, then `fallback` with a number. */
 function firstFree(usual: string, other: string, joint: string, isTaken: (name: string) => boolean): string {
   let name = isTaken(usual) ? other : usual
   for (let number = 2; isTaken(name); number += 1) name = `${other}${joint}${number}`
@@ -77,7 +78,7 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
   const prefix = values.prefix ?? firstFree(engines[engine].prefix, engine.toUpperCase(), '_', isTaken)
   const free = useFreeDisk()
   const fitting = nodesByRoom(nodes, free)
-  // Once all are measured, the proposal no longer changes under the pointer.
+  // Freeze the default once all nodes have metrics, so that it does not change while the user edits the form.
   const [roomiest, setRoomiest] = useState<string | undefined>()
   if (roomiest === undefined && fitting.length > 0 && fitting.every(({ id }) => free.has(id)))
     setRoomiest(fitting[0]?.id)
@@ -119,7 +120,7 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
           </div>
           <Autocomplete
             label="Image"
-            description="From any registry, if it takes the variables of the official image."
+            description="Any image that supports the environment variables of the official image."
             data={offeredImages(engine)}
             filter={({ options }) => options}
             {...form.field('image')}

@@ -1,4 +1,4 @@
-// The last backup of a database, and the rule that is proposed while none backs it up.
+// Shows a database's last backup, and suggests a backup rule if it has none.
 import { Anchor, Button } from '@mantine/core'
 import { useCallback } from 'react'
 import { Link } from 'react-router'
@@ -23,9 +23,9 @@ import { useBackups } from '../backups/useBackups.ts'
 import classes from './Databases.module.css'
 
 export interface DatabaseBackups {
-  /** Null: it has none. Undefined: not read yet. */
+  /** Null if the database is not listed. Undefined while loading. */
   readonly data: BackedData | null | undefined
-  /** The one that backs it up; null: none does, though it is not excluded. Undefined: not read yet, or excluded. */
+  /** The rule that backs it up, or null if there is none. Undefined while loading or if the database is excluded. */
   readonly rule: AutomationRule | null | undefined
   readonly error: AppErrorData | null
 }
@@ -61,7 +61,7 @@ export function useDatabaseBackups(): (name: string) => DatabaseBackups {
 
 export function LastBackup({ backups: { data, rule, error } }: { readonly backups: DatabaseBackups }) {
   const connectionId = useConnectionId()
-  if (data === undefined) return <span className={classes.faint}>{error?.message ?? 'Reading'}</span>
+  if (data === undefined) return <span className={classes.faint}>{error?.message ?? 'Loading'}</span>
   const [newest] = data?.copies ?? []
   const state = data === null || ['none', 'backedUp', 'unused'].includes(data.state) ? null : stateWords(data)
   return (

@@ -1,4 +1,4 @@
-// The form of a database's action: the preview follows what is typed, and what is refused stands at its field.
+// Form for a database action, with a live preview and field errors.
 import { Select, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -10,7 +10,7 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import classes from './Databases.module.css'
 
-/** True: marked only, since the notice beneath says why. */
+/** `true` highlights the field without a message, because the notice below the form explains the error. */
 type FieldMarks = Readonly<Record<string, string | true>>
 
 interface DatabaseFormProps {
@@ -49,11 +49,10 @@ interface AccessFieldsProps {
   readonly isFirst?: boolean
 }
 
-/** How the app is told of its database. */
 export const AccessFields = ({ value, onChange, errors, isFirst = false }: AccessFieldsProps) => (
   <div className={classes.pair}>
     <TextInput
-      label="Prefix of the variables"
+      label="Variable prefix"
       value={value.prefix}
       onChange={(event) => onChange({ prefix: event.currentTarget.value })}
       error={errors['prefix']}
@@ -61,9 +60,9 @@ export const AccessFields = ({ value, onChange, errors, isFirst = false }: Acces
       {...plainText}
     />
     <Select
-      label="The app gets the password"
+      label="Provide the password"
       data={[
-        { value: 'variable', label: 'In its variables' },
+        { value: 'variable', label: 'As an environment variable' },
         { value: 'file', label: 'As a file in /run/secrets' },
       ]}
       value={value.passwordAs}

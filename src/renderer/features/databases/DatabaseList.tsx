@@ -1,4 +1,4 @@
-// Each database with its state, version, node, connection and backups, and what can be done with it.
+// Lists databases with their status, version, node, connection, backups and actions.
 import { ActionIcon, Anchor, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { Link } from 'react-router'
@@ -38,7 +38,7 @@ interface ListProps {
   readonly databases: readonly AppDatabase[]
 }
 
-/** Tokens for some stacks may not read backups. */
+/** Stack-scoped tokens cannot read backups. */
 export const DatabaseList = ({ databases }: ListProps) =>
   useStacksBlock() === null ? (
     <WithBackups databases={databases} />
@@ -53,7 +53,6 @@ function WithBackups({ databases }: ListProps) {
   ))
 }
 
-/** What is being done with it; undefined where nothing is. */
 function useUnderWay(name: string) {
   const connectionId = useConnectionId()
   return useOperations().find(
@@ -76,7 +75,8 @@ function Database({ database, backups }: DatabaseProps) {
   const { connection, nodes, services } = useCluster()
   const act = useAct()
   const underWay = useUnderWay(name)
-  const blocked = useBlocked('cluster') ?? (underWay === undefined ? null : `${underWay.title} is under way`)
+  const blocked =
+    useBlocked('cluster') ?? (underWay === undefined ? null : `${underWay.title} is in progress`)
   const app = services.find((each) => each.name === database.app && isApp(each.labels))
   const isAttached = app !== undefined && reaches(app, service)
   const node = nodeOf(service, nodes)
@@ -101,9 +101,9 @@ function Database({ database, backups }: DatabaseProps) {
         </span>
         <StatusWord status={status}>{word}</StatusWord>
         <div className={classes.buttons}>
-          <DisabledReason reason={blocked ?? (service.running === 0 ? 'It is not running' : null)}>
+          <DisabledReason reason={blocked ?? (service.running === 0 ? 'The database is not running' : null)}>
             <Button size="xs" variant="default" onClick={() => openRaise(connection.id, database)}>
-              Raise version…
+              Upgrade…
             </Button>
           </DisabledReason>
           <DatabaseMenu database={database} isAttached={isAttached} blocked={blocked} />
@@ -128,7 +128,7 @@ function Database({ database, backups }: DatabaseProps) {
             value: isAttached ? (
               <Connection database={database} app={app} />
             ) : app === undefined ? (
-              `${database.app} is gone. Attach it on the page of another app, or remove it.`
+              `${database.app} no longer exists. Attach this database from another app's page, or remove it.`
             ) : (
               <div className={classes.line}>
                 Not attached
@@ -170,7 +170,7 @@ function Database({ database, backups }: DatabaseProps) {
   )
 }
 
-/** Its password is copied, never shown. */
+/** The password can be copied, but is never displayed. */
 function Connection({ database, app }: { readonly database: AppDatabase; readonly app: Service }) {
   const connectionId = useConnectionId()
   const blocked = useBlocked('cluster')
@@ -181,7 +181,7 @@ function Connection({ database, app }: { readonly database: AppDatabase; readonl
   if (env !== null && url?.includes(`@${name}:`) !== true)
     return (
       <div className={classes.line}>
-        <StatusWord status="warn">{key} does not lead to it</StatusWord>
+        <StatusWord status="warn">{key} does not point to this database</StatusWord>
         <DisabledReason reason={blocked}>
           <Button size="xs" variant="subtle" onClick={() => openAttach(connectionId, database, app.name)}>
             Attach again…

@@ -1,4 +1,3 @@
-// The databases of an app, and the way to add one.
 import { Button, Menu } from '@mantine/core'
 import { IconChevronDown } from '@tabler/icons-react'
 import { isApp } from '../../../shared/apps/appRecord.ts'
@@ -19,7 +18,7 @@ import { openAttach } from './AttachDialog.tsx'
 import { DatabaseList } from './DatabaseList.tsx'
 import classes from './Databases.module.css'
 
-/** Those that are detached from another app, or whose app is gone. */
+/** Databases that were detached from another app, or whose app no longer exists. */
 const freeFor = (app: string, services: readonly Service[]): AppDatabase[] =>
   services.flatMap((service) => {
     const record = databaseIn(service.labels)
@@ -70,7 +69,7 @@ export function DatabasesPanel({ app }: { readonly app: string }) {
       {databases.length === 0 ? (
         <div className={classes.empty}>
           <p className={classes.faint}>
-            No database. Add one, and {app} gets its address and login as variables.
+            No databases. Add one, and {app} receives its address and credentials as environment variables.
           </p>
         </div>
       ) : (
@@ -80,7 +79,7 @@ export function DatabasesPanel({ app }: { readonly app: string }) {
   )
 }
 
-/** On the page of its service, where it is found after its app is gone, too. */
+/** Shown on the database's service page, which remains available after its app is removed. */
 export function DatabaseOfService({ service }: { readonly service: Service }) {
   const record = databaseIn(service.labels)
   return (

@@ -1,4 +1,4 @@
-// Raises the major version of a database: the newest that its data can go to is proposed.
+// Upgrades a database to a new major version. Defaults to the newest version that can load its data.
 import { Autocomplete } from '@mantine/core'
 import { higherImages, whyNotRaised } from '../../../shared/databases/databaseEngines.ts'
 import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
@@ -8,10 +8,10 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { DatabaseForm } from './DatabaseForm.tsx'
 
-/** @param wanted an image that was asked for elsewhere */
+/** @param initialImage an image that the user entered in another dialog */
 export const openRaise = (connectionId: string, database: AppDatabase, wanted?: string): void =>
   openDialog(
-    'Raise version',
+    'Upgrade database',
     (control) => (
       <RaiseDialog connectionId={connectionId} database={database} wanted={wanted} control={control} />
     ),
@@ -36,14 +36,16 @@ function RaiseDialog({ connectionId, database: { engine, service }, wanted, cont
       connectionId={connectionId}
       wish={{ kind: 'database.raise', service: service.name, image }}
       {...(why !== null && { errors: { image: why } })}
-      confirm="Raise version"
+      confirm="Upgrade"
       control={control}
     >
       {(errors) => (
         <Autocomplete
           label="New image"
           description={
-            offered.length > 0 ? runs : `${runs} Swarmdeck knows no higher version: enter its image.`
+            offered.length > 0
+              ? runs
+              : `${runs} Swarmdeck does not know of a newer version, so enter the image yourself.`
           }
           data={offered}
           filter={({ options }) => options}

@@ -1,4 +1,4 @@
-// Where a change of image is refused for a database's major version: the button that leads to the action for it.
+// Offers the upgrade dialog when an image change is rejected because it would change a database's major version.
 import { Button } from '@mantine/core'
 import { z } from 'zod'
 import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
@@ -11,7 +11,7 @@ const raise = z.object({ service: z.string(), image: z.string() })
 interface RaiseInsteadProps {
   readonly connectionId: string
   readonly refusal: AppErrorData
-  /** Before the other dialog opens. */
+  /** Called before the upgrade dialog opens. */
   readonly onLeave?: () => void
 }
 
@@ -31,7 +31,7 @@ export function RaiseInstead({ connectionId, refusal, onLeave }: RaiseInsteadPro
           openRaise(connectionId, { ...record, service }, wanted?.image)
         }}
       >
-        Raise version…
+        Upgrade…
       </Button>
     </div>
   )

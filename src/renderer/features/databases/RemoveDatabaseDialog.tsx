@@ -1,4 +1,4 @@
-// Removes a database; its data only where that is ticked.
+// Removes a database and, optionally, its data.
 import { Checkbox } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
@@ -31,7 +31,7 @@ function RemoveDatabaseDialog({ connectionId, service, control }: RemoveDatabase
       hasField={false}
     >
       <Checkbox
-        label="Delete its volumes and its password, too"
+        label="Also delete its volumes and password"
         checked={withData}
         onChange={(event) => setWithData(event.currentTarget.checked)}
       />

@@ -1,11 +1,10 @@
-// The variables of an app, from the spec of its service.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { serviceSpecRecord } from '../services/serviceSpecRecord.ts'
 
-/** As in `NAME=value`; null until they are read. */
+/** An app's environment as `NAME=value` entries, or null while loading. */
 export function useVariables(serviceId: string): readonly string[] | null {
   const { data } = useQuery(serviceInspectQuery(useClient(), useConnectionId(), serviceId))
   return data === undefined

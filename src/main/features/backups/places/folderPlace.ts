@@ -1,4 +1,4 @@
-// A folder on this machine, such as a mounted disk or share.
+// Stores backups in a folder on this computer, such as a mounted disk or share.
 import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
@@ -24,7 +24,7 @@ export function folderPlace(root: string): Place {
           const { size, mtime } = await stat(path)
           return [{ path: relativePosixPath(root, path), bytes: size, changedAt: mtime }]
         } catch (error) {
-          // Removed meanwhile
+          // The file was removed after the listing.
           if (codeOf(error) === 'ENOENT') return []
           throw error
         }
@@ -35,7 +35,7 @@ export function folderPlace(root: string): Place {
   return {
     write: (path, data, signal) =>
       told(root, async () => {
-        // A disk that is not mounted must not be replaced by a folder.
+        // Fail if the disk is not mounted, rather than create its folder.
         await stat(root)
         const target = at(path)
         const part = target + partSuffix
@@ -83,14 +83,14 @@ export function folderPlace(root: string): Place {
     remove: (paths) =>
       told(root, async () => {
         for (const path of paths) await rm(at(path), { force: true })
-        // Of data that has no copies any more
+        // Remove folders that no longer contain backups.
         for (const folder of new Set(paths.map((path) => dirname(at(path)))))
           if (folder !== root) await rmdir(folder).catch(() => {})
       }),
   }
 }
 
-/** One after the other: `recursive` never ends where a file system such as /proc refuses with ENOENT. */
+/** Creates one level at a time, because `recursive` loops forever if a file system such as /proc returns ENOENT. */
 async function makeFolders(root: string, names: readonly string[]): Promise<void> {
   for (const at of names.keys())
     await mkdir(join(root, ...names.slice(0, at + 1))).catch((error: unknown) => {
@@ -109,7 +109,7 @@ async function told<T>(root: string, work: () => Promise<T>): Promise<T> {
 const codeOf = (error: unknown): string | null =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null
 
-/** What the file system says, as an `AppError`; anything else stays as it is. */
+/** Converts known file system errors to an `AppError`, and returns other errors unchanged. */
 function inWords(root: string, error: unknown): unknown {
   const refused = (message: string, hint?: string): AppError =>
     new AppError('backup.destinationRefused', message, {
@@ -125,14 +125,14 @@ function inWords(root: string, error: unknown): unknown {
       return refused(`The folder ${root} does not exist.`, 'Create the folder, or mount its disk or share.')
     case 'EACCES':
     case 'EPERM':
-      return refused(`Swarmdeck may not read or write in ${root}.`)
+      return refused(`Swarmdeck does not have permission to read or write in ${root}.`)
     case 'EROFS':
       return refused(`${root} is on a read-only file system.`)
     case 'EIO':
     case 'ESTALE':
     case 'EHOSTDOWN':
     case 'ETIMEDOUT':
-      return refused(`The disk or share of ${root} does not answer (${codeOf(error)}).`)
+      return refused(`The disk or share of ${root} is not responding (${codeOf(error)}).`)
     default:
       return error
   }

@@ -1,6 +1,5 @@
-// Where files of backups lie: a folder, an SSH host or a bucket. Paths are relative to it, with `/` between their parts.
+// Storage for backup files: a folder, an SSH host or a bucket. Paths are relative to its root and use `/`.
 
-/** A file there. */
 export interface PlacedFile {
   readonly path: string
   readonly bytes: number
@@ -9,7 +8,7 @@ export interface PlacedFile {
 
 export interface Place {
   /**
-   * Writes a file whole or not at all; an older one of that name is replaced. Errors: those of `Copies.add`.
+   * Writes a file atomically, replacing any file of the same name. Errors: see `ScopedBackups.add`.
    * @param expectedBytes a rough estimate, such as the size of the previous backup
    */
   write(
@@ -19,13 +18,12 @@ export interface Place {
     expectedBytes?: number,
   ): Promise<void>
   read(path: string, signal: AbortSignal): AsyncIterable<Uint8Array>
-  /** All files in `folder` and below it, also unfinished ones (`….part`); none where it is missing. The whole place: `''`. */
+  /** Lists `folder` (`''` for the root) recursively, including `.part` files. A missing folder counts as empty. */
   list(folder: string, signal: AbortSignal): Promise<PlacedFile[]>
-  /** What is gone already counts as removed. */
+  /** Ignores files that do not exist. */
   remove(paths: readonly string[], signal: AbortSignal): Promise<void>
   /** Discards abandoned uploads in `folder` that `list` does not show. Never throws. */
   cleanUp?(folder: string, signal: AbortSignal): Promise<void>
 }
 
-/** How an unfinished file ends. */
 export const partSuffix = '.part'

@@ -1,5 +1,5 @@
-// The same of every place: what is written is read back, listed and removed, and what breaks off leaves nothing. Over SSH by a
-// shell of this machine; S3 by a small server in this process.
+// Every storage type must read, list and remove its files, and leave nothing behind after a failed write.
+// SSH runs in a local shell, and S3 against a fake in-process server.
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -46,7 +46,7 @@ async function bucket(): Promise<FakeBucket['place']> {
 // The SSH destination runs its scripts in the local shell here.
 const runnable = Object.entries(places).filter(([kind]) => kind !== 'ssh' || !isWindows)
 
-test.each(runnable)('%s keeps files whole or not at all', async (_, open) => {
+test.each(runnable)('%s writes files atomically', async (_, open) => {
   const place = await open()
   const data = randomBytes(20_000_000)
   async function* pieces(breaks: boolean): AsyncIterable<Uint8Array> {
@@ -78,6 +78,6 @@ test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason f
   await expect(s3Place(place, 'secret', { send, tries: 1 }).list('', signal)).rejects.toMatchObject({
     code: 'backup.destinationRefused',
     field: 'place.url',
-    message: `${place.url} does not answer (${code}).`,
+    message: `${place.url} is not responding (${code}).`,
   })
 })

@@ -20,7 +20,7 @@ test.each([0, 8 * GIB, 300 * GIB, 2000 * GIB])('10,000 parts hold twice the expe
   expect(choosePartBytes(bytes)).toBeLessThanOrEqual(512 * MIB)
 })
 
-test('uploads parts of one size with checksums, and repeats a part that was throttled', async () => {
+test('uploads equally sized parts with checksums, and retries a throttled part', async () => {
   const { bucket, place } = await open({ versioned: true, locked: true })
   const data = Buffer.alloc(67 * MIB, 'seven b')
   bucket.failures.push(s3Error(429, 'TooManyRequests'))

@@ -1,4 +1,4 @@
-// A bucket of S3-compatible storage. Objects appear whole; one that breaks off is given up there.
+// Stores backups in an S3-compatible bucket. Objects appear atomically, and a failed upload is aborted.
 import { createHash } from 'node:crypto'
 import { S3mini, S3NetworkError, S3ServiceError } from 's3mini'
 import { z } from 'zod'
@@ -16,7 +16,7 @@ const MIN_PART_BYTES = 32 * MIB
 const MAX_PART_BYTES = 512 * MIB
 /** The data may be this many times larger than expected. */
 const GROWTH_FACTOR = 4
-/** Another Swarmdeck may still be writing a younger upload. Cloudflare R2 uses the same limit. */
+/** Another Swarmdeck may still be writing a more recent upload. Cloudflare R2 uses the same limit. */
 const ABANDONED_AFTER_MS = 7 * 24 * 60 * 60_000
 
 /** Cloudflare R2 requires one size for all parts but the last, so the size is chosen before the upload starts. */
@@ -29,7 +29,7 @@ export const choosePartBytes = (expectedBytes: number): number =>
 /** Folders in which an upload ran out of parts. A first backup has no previous size to go by. */
 const oversizedFolders = new Set<string>()
 
-/** Not every server removes several objects with one request. */
+/** Objects are deleted individually, because not every server supports batch deletes. */
 const removedAtOnce = 8
 
 interface S3Options {
@@ -116,9 +116,9 @@ export function s3Place(
         if (upload === null) return
         const id = upload
         const made = await ask(signal, (s3) => s3.completeMultipartUpload(key, id, parts))
-        // Some servers begin to answer before they know.
+        // Some servers send a success status before they know the result.
         if (typeof made.etag !== 'string')
-          throw refused(`${bucket.bucket} did not put the parts of ${path} together.`)
+          throw refused(`${bucket.bucket} did not complete the multipart upload of ${path}.`)
       } catch (error) {
         if (upload !== null)
           await client(AbortSignal.timeout(15_000))
@@ -189,7 +189,7 @@ async function* pieces(
   for await (const given of data) {
     let rest = given
     while (rest.length > 0) {
-      // Not before there is more: the last part is known only by the end.
+      // Yield a full part only when more data follows, since it could otherwise be the last part.
       if (filled === held.length) {
         yield { piece: held, isLast: false }
         filled = 0
@@ -229,7 +229,7 @@ const isPassing = (error: unknown): boolean =>
       ['RequestTimeout', 'BadDigest'].includes(readXmlField(error, 'Code') ?? '')
     : error instanceof S3NetworkError || error instanceof TypeError
 
-/** What the server said, as an `AppError` with the field to correct; other errors stay as they are. */
+/** Converts S3 errors to an `AppError` that names the field to correct, and returns other errors unchanged. */
 function inWords(error: unknown, bucket: Bucket): unknown {
   const at = (field: string, message: string, hint?: string): AppError =>
     new AppError('backup.destinationRefused', message, {
@@ -240,7 +240,7 @@ function inWords(error: unknown, bucket: Bucket): unknown {
   if (error instanceof S3NetworkError || error instanceof TypeError)
     return at(
       'place.url',
-      `${bucket.url} does not answer${reasonOf(error)}.`,
+      `${bucket.url} is not responding${reasonOf(error)}.`,
       'Check the address and the firewall.',
     )
   if (!(error instanceof S3ServiceError)) return error
@@ -252,14 +252,14 @@ function inWords(error: unknown, bucket: Bucket): unknown {
     case 'NoSuchBucket':
       return noBucket(bucket)
     case 'InvalidAccessKeyId':
-      return at('place.accessKey', `${bucket.url} does not know this access key.`)
+      return at('place.accessKey', `${bucket.url} does not recognize this access key.`)
     case 'SignatureDoesNotMatch':
       return at('secretKey', 'The secret key does not belong to this access key.')
     case 'RequestTimeTooSkewed':
       return at(
         'place.url',
-        `The clocks of this machine and of ${bucket.url} differ by more than 15 minutes.`,
-        'Set the clock of this machine.',
+        `The clocks of this computer and ${bucket.url} differ by more than 15 minutes.`,
+        'Correct the clock on this computer.',
       )
     case 'AuthorizationHeaderMalformed':
     case 'PermanentRedirect':
@@ -271,7 +271,7 @@ function inWords(error: unknown, bucket: Bucket): unknown {
     case 'AccessDenied':
       return at(
         'place.accessKey',
-        `This access key may not read, write and remove in ${bucket.bucket}.${reason}`,
+        `This access key needs read, write and delete permissions for ${bucket.bucket}.${reason}`,
       )
     case 'XMinioStorageFull':
     case 'QuotaExceeded':
@@ -285,14 +285,14 @@ function inWords(error: unknown, bucket: Bucket): unknown {
             cause: error,
           })
         : refused(
-            `${bucket.url} refused it: ${code === '' ? '' : `${code}, `}status ${error.status}.${reason}`,
+            `${bucket.url} rejected the request: ${code === '' ? '' : `${code}, `}status ${error.status}.${reason}`,
             undefined,
             error,
           )
   }
 }
 
-/** ` (ECONNREFUSED)`, which `fetch` hides in the cause. */
+/** Formats the error code that `fetch` hides in `cause`, such as ` (ECONNREFUSED)`. */
 function reasonOf(error: Error): string {
   const inner = error instanceof S3NetworkError ? error : error.cause
   const code = inner instanceof Error && 'code' in inner ? inner.code : null

@@ -1,15 +1,13 @@
-// A folder on an SSH host, by `cat` and `mv`: not every sshd offers SFTP.
+// Stores backups in a folder on an SSH host. Uses `cat` and `mv`, because not every sshd offers SFTP.
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { Host, Shell } from '../../../core/hosts/host.ts'
 import { Passage } from '../packing.ts'
 import { partSuffix, type Place, type PlacedFile } from './place.ts'
 
-/** What ends a script where the folder is missing or shut, and where a file is missing. */
 const noFolder = 44
 const noEntry = 45
 const noFile = 46
-/** Files that one script removes. */
 const mostAtOnce = 500
 
 export function sshPlace(host: Host, folder: string): Place {
@@ -36,10 +34,10 @@ export function sshPlace(host: Host, folder: string): Place {
             input: passage.over(data),
           }),
         )
-        // A link that breaks looks to `cat` like the end of its input.
+        // Check the size, because `cat` treats a dropped connection as the end of its input.
         await run(signal, (shell) =>
           shell.must(
-            `${enter}\n[ "$(wc -c <${part})" -eq ${passage.bytes} ] || { echo the file is not whole >&2; exit 1; }\nsync ${part} 2>/dev/null; mv -f ${part} ${target}`,
+            `${enter}\n[ "$(wc -c <${part})" -eq ${passage.bytes} ] || { echo the file is incomplete >&2; exit 1; }\nsync ${part} 2>/dev/null; mv -f ${part} ${target}`,
             { signal },
           ),
         )
@@ -62,7 +60,7 @@ export function sshPlace(host: Host, folder: string): Place {
       run(signal, async (shell) => {
         const start = shellQuote(`./${below}`)
         const pieces: Uint8Array[] = []
-        // GNU and BusyBox, else BSD
+        // Try the GNU and BusyBox syntax of `stat` first, then the BSD syntax.
         const script = `${enter}
 [ -e ${start} ] || exit 0
 if stat -c %s . >/dev/null 2>&1; then set -- -c '%s %Y %n'; else set -- -f '%z %m %N'; fi
@@ -79,7 +77,7 @@ find ${start} -type f -exec stat "$@" {} +`
           .filter((each) => each !== '')
           .map((each) => shellQuote(`./${each}`))
           .join(' ')
-        // Of data that has no copies any more
+        // Remove folders that no longer contain backups.
         const tidy = parents === '' ? '' : `\nrmdir ${parents} 2>/dev/null; exit 0`
         await run(signal, (shell) => shell.must(`${enter}\nrm -f ${files} || exit 1${tidy}`, { signal }))
       }
@@ -87,7 +85,7 @@ find ${start} -type f -exec stat "$@" {} +`
   }
 }
 
-/** `12 1766458800 ./prod/web/….json` */
+/** Parses a line such as `12 1766458800 ./prod/web/….json`. */
 function fileOf(line: string): PlacedFile[] {
   const [, bytes, seconds, path] = /^(\d+) (\d+) \.\/+(.+)$/.exec(line) ?? []
   return path === undefined
@@ -95,17 +93,17 @@ function fileOf(line: string): PlacedFile[] {
     : [{ path, bytes: Number(bytes), changedAt: new Date(Number(seconds) * 1000) }]
 }
 
-/** What was begun may be stopped, or its link gone: what stays then is tidied with a later backup. */
+/** Best effort after a cancel or a lost connection. A later backup removes anything that is left. */
 async function removePart(host: Host, script: string): Promise<void> {
   const signal = AbortSignal.timeout(15_000)
   try {
     await (await host.shell(signal)).run(script, { signal })
   } catch {
-    // Out of reach
+    // The host is unreachable.
   }
 }
 
-/** What a script said, as an `AppError` about the destination; other errors stay as they are. */
+/** Converts script failures to an `AppError` about the destination, and returns other errors unchanged. */
 function inWords(error: unknown, address: string, folder: string, path?: string): unknown {
   if (!(error instanceof AppError) || error.code !== 'host.commandFailed') return error
   const { code, said } = error.details ?? {}
@@ -121,8 +119,12 @@ function inWords(error: unknown, address: string, folder: string, path?: string)
   if (/no space left|quota exceeded/i.test(text))
     return new AppError('backup.destinationFull', `There is no space left in ${where}.`, { cause: error })
   if (code === noEntry || /permission denied|read-only file system/i.test(text))
-    return new AppError('backup.destinationRefused', `This login may not write in ${where}.`, {
-      cause: error,
-    })
+    return new AppError(
+      'backup.destinationRefused',
+      `The SSH user does not have permission to write in ${where}.`,
+      {
+        cause: error,
+      },
+    )
   return error
 }
