@@ -1,4 +1,4 @@
-// For tests of migrations: a stack that is deployed through the application, and later from its saved file.
+// Helpers for migration tests: deploy a stack through the app, and plan it again from its saved file.
 import { expect } from 'vitest'
 import type { ActionInput } from '../../shared/actions/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'

@@ -1,4 +1,3 @@
-// What is sent to be built from: the archive itself, read by tar; .dockerignore; folders of this machine; how long it is kept.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -36,7 +35,7 @@ describe('the archive', () => {
     { path: 'link', mode: 0o777, content: { kind: 'link', target: `${'x'.repeat(120)}/ö` } },
   ]
 
-  it.skipIf(isWindows)('is unpacked by tar as it was meant', async () => {
+  it.skipIf(isWindows)('can be extracted by tar', async () => {
     const into = folder()
     execFileSync('tar', ['-xf', '-', '-C', into], { input: await bytesOf(entries) })
     const read = (words: string): string => execFileSync('sh', ['-c', words], { cwd: into, encoding: 'utf8' })
@@ -46,11 +45,11 @@ describe('the archive', () => {
     expect(read('stat -c %a plain.txt; readlink link')).toBe(`640\n${'x'.repeat(120)}/ö\n`)
   })
 
-  it('is a multiple of its block, so that no reader waits for more', async () => {
+  it('is padded to a whole block, so that readers do not wait for more', async () => {
     expect((await bytesOf(entries)).length % 512).toBe(0)
   })
 
-  it('fails where a file changed while it was read, instead of sending a broken one', async () => {
+  it('fails if a file changes while it is read', async () => {
     const shrunk: TarEntry = {
       ...memoryFile('a', Buffer.from('abc')),
       content: {
@@ -77,14 +76,14 @@ describe('.dockerignore', () => {
     ['*\n!src', ['a', 'b/c'], ['src', 'src/x']],
     ['src\n!src/keep\nsrc/keep/not', ['src/a', 'src/keep/not'], ['src/keep', 'src/keep/b']],
     ['.git\r\n*.log\r\n', ['.git/config', 'a.log'], ['x/a.log']],
-  ])('%j leaves out %j and keeps %j', (text, out, kept) => {
+  ])('%j excludes %j and keeps %j', (text, out, kept) => {
     const leaves = readDockerignore(text)
     expect(out.filter((path) => !leaves(path))).toEqual([])
     expect(kept.filter((path) => leaves(path))).toEqual([])
   })
 })
 
-describe('what the builder is sent', () => {
+describe('the filtered context', () => {
   const context = contextOfFiles(
     Object.entries({
       '.dockerignore': '*.key\ndocker\n',
@@ -104,14 +103,14 @@ describe('what the builder is sent', () => {
     ['Dockerfile', ['Dockerfile', 'src/public.key', 'src/main.js']],
     ['./Dockerfile.dev', all.filter((path) => path !== 'private.key' && !path.startsWith('docker/'))],
     ['docker/web', all.filter((path) => !path.startsWith('src/'))],
-  ])('for %s follows its own ignore file, else .dockerignore', async (dockerfile, sent) => {
+  ])('for %s uses its own ignore file, or else .dockerignore', async (dockerfile, sent) => {
     const { entries } = await contextFor(context, dockerfile)
     expect(entries.map(({ path }) => path)).toEqual(sent)
   })
 })
 
-describe('a folder of this machine', () => {
-  it.skipIf(isWindows)('is looked through, without what is ignored, with its links as links', async () => {
+describe('scanning a local folder', () => {
+  it.skipIf(isWindows)('skips ignored files and preserves symbolic links', async () => {
     const at = folder()
     mkdirSync(join(at, 'node_modules/a'), { recursive: true })
     mkdirSync(join(at, 'src'))
@@ -133,7 +132,7 @@ describe('a folder of this machine', () => {
     expect(context).toMatchObject({ files: 4, ignored: 1, dockerfiles: ['Dockerfile', 'Dockerfile.dev'] })
   })
 
-  it('has what is kept, whatever .dockerignore says, and nothing else of what that names', async () => {
+  it('includes forced paths despite .dockerignore, but no other ignored paths', async () => {
     const at = folder()
     for (const each of ['data/db', 'data/other', 'data2/x', 'html/a/b', 'node_modules/a']) {
       mkdirSync(join(at, each, '..'), { recursive: true })
@@ -152,7 +151,7 @@ describe('a folder of this machine', () => {
     expect(context.ignored).toBe(3)
   })
 
-  it('is looked through as the ignore file of its Dockerfile says, which may lie in a folder that is left out', async () => {
+  it('uses the Dockerfile’s ignore file, even if it is in an ignored folder', async () => {
     const at = folder()
     mkdirSync(join(at, 'docker'))
     for (const each of ['docker/web', 'docker/key', 'main.js', 'private.key'])
@@ -164,24 +163,24 @@ describe('a folder of this machine', () => {
     expect(entries.map(({ path }) => path)).toEqual(['.dockerignore', 'docker/web', 'main.js'])
   })
 
-  it('is refused in words where it is not there, or holds nothing', async () => {
+  it('rejects a missing or empty folder', async () => {
     await expect(contextOfFolder('/nowhere/at/all', signal)).rejects.toMatchObject({
       code: 'input.invalid',
       field: 'origin.path',
     })
     await expect(contextOfFolder(folder(), signal)).rejects.toMatchObject({
-      message: 'There is nothing to build from: the folder holds no files.',
+      message: 'There is nothing to build: the folder contains no files.',
     })
   })
 })
 
-it('given files may not lie outside', () => {
+it('rejects uploaded paths outside the context', () => {
   const file = (path: string) => ({ path, text: 'x', encoding: 'utf8' as const })
   expect(() => contextOfFiles([file('a/../../b')])).toThrow('outside')
   expect(contextOfFiles([file('./a//b')]).entries[0]?.path).toBe('a/b')
 })
 
-it('a Dockerfile from elsewhere goes along, in place of what has its path', () => {
+it('a supplied Dockerfile replaces the file at its path', () => {
   const file = (path: string, text: string) => ({ path, text, encoding: 'utf8' as const })
   const context = withFile(contextOfFiles([file('app.js', 'x'), file('Dockerfile', 'old')]), {
     ...file('./Dockerfile', 'FROM x'),
@@ -189,15 +188,15 @@ it('a Dockerfile from elsewhere goes along, in place of what has its path', () =
   expect(context).toMatchObject({ files: 2, bytes: 7, dockerfiles: ['Dockerfile'] })
 })
 
-describe('what is held', () => {
-  it('stays for an hour, and the oldest goes where there are too many', () => {
+describe('ExpiringStore', () => {
+  it('expires entries after an hour, and evicts the oldest when full', () => {
     let now = 0
     const held = new Held<number>({ what: 'thing', now: () => now })
     const first = held.keep(1)
     now = 59 * 60_000
     expect(held.get(first)).toBe(1)
     now = 60 * 60_000
-    expect(() => held.get(first)).toThrow('The thing is no longer kept here.')
+    expect(() => held.get(first)).toThrow('The thing has expired.')
     const ids = Array.from({ length: 21 }, (_, index) => held.keep(index))
     expect(() => held.get(ids[0] ?? '')).toThrow()
     expect(held.get(ids[20] ?? '')).toBe(20)

@@ -1,4 +1,4 @@
-// The files of a build: given, of a folder here, or of a Git repository; those that its ignore file leaves out stay behind.
+// Collects a build context from uploaded files, a local folder or a Git clone, and applies its ignore file.
 import dockerignore from '@balena/dockerignore'
 import { createReadStream, type Dirent } from 'node:fs'
 import { access, constants, lstat, readdir, readlink } from 'node:fs/promises'
@@ -14,10 +14,10 @@ import { decodeTextFile, readTextFile } from '../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../core/git/gitIndex.ts'
 import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
 
-/** What is built from; its files are read when they are sent. */
+/** File contents are read lazily, when they are sent. */
 export interface BuildContext extends Omit<HeldContext, 'id'> {
   readonly entries: readonly TarEntry[]
-  /** Where an app lies in it, with `/` at its end, that is built with the rest of its workspace. */
+  /** The folder of an app that is built together with its workspace. Ends with `/`. */
   readonly place?: string
 }
 
@@ -34,19 +34,19 @@ export const contextOfFiles = (files: readonly StackFile[]): BuildContext =>
   )
 
 export interface FolderPart {
-  /** The Dockerfile that is built; left out: many may be, and only .dockerignore counts. */
+  /** If omitted, any Dockerfile may be built later, so only .dockerignore applies. */
   readonly dockerfile?: string
-  /** Paths that are kept with all that is in them, whatever the ignore file says. */
+  /** Paths to include recursively, regardless of the ignore file. */
   readonly kept?: readonly string[]
-  /** Folders in those that it is asked about all the same. */
+  /** Folders inside `alwaysInclude` to which the ignore file still applies. */
   readonly but?: readonly string[]
   /** Set if the folder is in a Git checkout. */
   readonly index?: GitIndex
 }
 
 /**
- * Looks through a folder of this machine; files are read when they are sent. Symbolic links are sent as links.
- * Errors: `input.invalid` where it cannot be read, is empty, or holds more than 50 000 files or 4 GiB.
+ * Scans a local folder without reading file contents. Symbolic links are sent as links.
+ * Errors: `input.invalid` if the folder is unreadable, is empty, or exceeds 50,000 files or 4 GiB.
  */
 export async function contextOfFolder(
   folder: string,
@@ -78,9 +78,9 @@ export async function contextOfFolder(
       const path = below === '' ? each.name : `${below}/${each.name}`
       const full = join(folder, path)
       const isOut = leaves(path)
-      // Something in it may be an exception; what stays empty is of no harm.
+      // Enter an ignored folder if a `!` rule could match something inside it.
       const isSeen = !isOut || (each.isDirectory() && hasExceptions)
-      // What is ignored is often a container's own, and closed to others.
+      // Ignored paths often belong to a container's user and cannot be read.
       const isClosed = isSeen && ignores(path) && !each.isSymbolicLink() && !(await mayRead(full, each))
       if (isOut || isClosed) ignored++
       if (!isSeen || isClosed) continue
@@ -110,7 +110,7 @@ export async function contextOfFolder(
     if (error instanceof AppError || signal.aborted) throw error
     const because = errorMessage(error)
     throw new AppError('input.invalid', `The folder ${folder} cannot be read: ${because}.`, {
-      hint: 'Choose a folder of the machine that Swarmdeck runs on, which you may read.',
+      hint: 'Choose a readable folder on the computer that runs Swarmdeck.',
       field: 'origin.path',
       cause: error,
     })
@@ -118,7 +118,7 @@ export async function contextOfFolder(
   return assembled(entries, ignored)
 }
 
-/** With one more file, in place of what has its path. */
+/** Replaces any existing entry with the same path. */
 export function withFile(context: BuildContext, file: StackFile): BuildContext {
   const added = memoryFile(tidy(file.path), bytesOf(file))
   const others = context.entries.filter(({ path }) => path !== added.path)
@@ -126,8 +126,8 @@ export function withFile(context: BuildContext, file: StackFile): BuildContext {
 }
 
 /**
- * What the builder is sent for this Dockerfile: it applies no ignore file to an archive. As with `docker build`, the one named
- * after the Dockerfile comes first, and then only that one counts.
+ * The builder does not apply ignore files to a tar archive, so the context is filtered here. As with
+ * `docker build`, `<Dockerfile>.dockerignore` is used instead of `.dockerignore` if it exists.
  */
 export async function contextFor(context: BuildContext, dockerfile: string): Promise<BuildContext> {
   const own = tidy(dockerfile)
@@ -145,7 +145,7 @@ const ignoreTextFor = async (
   (dockerfile === undefined ? null : await textOf(ignoreFileOf(tidy(dockerfile)))) ??
   (await textOf('.dockerignore'))
 
-/** What is in a folder of it. @param place with `/` at its end */
+/** @param prefix a folder path that ends with `/` */
 export const partOf = ({ entries, ignored }: BuildContext, place: string): BuildContext =>
   assembled(
     entries.flatMap((entry) =>
@@ -156,7 +156,7 @@ export const partOf = ({ entries, ignored }: BuildContext, place: string): Build
 
 const ignoreFileOf = (dockerfile: string): string => `${dockerfile}.dockerignore`
 
-/** The text of a file in it; null where there is none, or a link. */
+/** Returns null if the path is missing or is not a regular file. */
 export async function textIn({ entries }: BuildContext, path: string): Promise<string | null> {
   const found = entries.find((each) => each.path === path)
   if (found?.content.kind !== 'file') return null
@@ -165,7 +165,7 @@ export async function textIn({ entries }: BuildContext, path: string): Promise<s
   return decodeTextFile(Buffer.concat(pieces))
 }
 
-/** With the content in memory, for what is deleted at once. Errors: `input.invalid` over 512 MiB. */
+/** For a folder that is about to be deleted. Errors: `input.invalid` above 512 MiB. */
 export async function inMemory(context: BuildContext): Promise<BuildContext> {
   if (context.bytes > 512 * 1024 ** 2) throw tooMuch('more than 512 MiB')
   const entries: TarEntry[] = []
@@ -183,8 +183,8 @@ export async function inMemory(context: BuildContext): Promise<BuildContext> {
 function assembled(entries: readonly TarEntry[], ignored: number): BuildContext {
   const files = entries.filter(({ content }) => content.kind === 'file')
   if (files.length === 0)
-    throw new AppError('input.invalid', 'There is nothing to build from: the folder holds no files.', {
-      hint: 'Choose the folder that the Dockerfile is in, or see what .dockerignore leaves out.',
+    throw new AppError('input.invalid', 'There is nothing to build: the folder contains no files.', {
+      hint: 'Choose the folder that contains the Dockerfile, or check what .dockerignore excludes.',
       field: 'origin',
     })
   const dockerfiles = files
@@ -203,7 +203,7 @@ const mayRead = (path: string, entry: Dirent): Promise<boolean> =>
     () => false,
   )
 
-/** Any Dockerfile may be chosen later; what is not wanted for that one goes in `contextFor`. */
+/** Keeps all Dockerfiles, because any of them may be chosen later. `applyIgnoreFile` then removes the rest. */
 const leavesOut = (text: string): ((path: string) => boolean) => {
   const leaves = readDockerignore(text)
   return (path) => path !== '.dockerignore' && !/(^|\/)[^/]*Dockerfile[^/]*$/i.test(path) && leaves(path)
@@ -214,19 +214,19 @@ const depth = (path: string): number => path.split('/').length
 const tidy = (path: string): string => {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.')
   if (parts.length === 0 || parts.includes('..'))
-    throw new AppError('input.invalid', `The file ${path} is outside of the build’s folder.`, {
+    throw new AppError('input.invalid', `The file ${path} is outside the build context.`, {
       field: 'origin',
     })
   return parts.join('/')
 }
 const bytesOf = ({ text, encoding }: StackFile): Buffer => Buffer.from(text, encoding)
 const tooMuch = (what: string): AppError =>
-  new AppError('input.invalid', `The build’s folder holds ${what}.`, {
-    hint: 'Choose a smaller folder, or leave out what the build does not need with .dockerignore.',
+  new AppError('input.invalid', `The build context contains ${what}.`, {
+    hint: 'Choose a smaller folder, or exclude unneeded files with .dockerignore.',
     field: 'origin',
   })
 
-/** @returns whether the build does without this path; asked for every file, as the parents of a match match too */
+/** Returns a test for ignored paths. A path is also ignored if one of its parent folders matches. */
 export function readDockerignore(text: string): (path: string) => boolean {
   const rules = dockerignore({ ignorecase: false }).add(text.replace(/^\uFEFF/, ''))
   return (path) => rules.ignores(path)

@@ -1,4 +1,4 @@
-// What images are built from, held until an action takes it.
+// Reads a build context and holds it until a build action uses it.
 import { expandPath } from '../../core/platform/paths.ts'
 import { contextOfFiles, contextOfFolder, inMemory, withFile, type BuildContext } from './buildContext.ts'
 import type { Held } from './held.ts'

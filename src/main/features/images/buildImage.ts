@@ -1,4 +1,4 @@
-// Builds an image on one node and pushes it, so that every node can pull it. The log goes into the operation's.
+// Builds an image on one node and pushes it, so that every node can pull it. Output goes to the operation's log.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -19,7 +19,7 @@ import type { ImageTools } from './tools.ts'
 
 export type BuildAction = ActionOf<'image.build'>
 
-/** Errors: `input.invalid` where the context is gone or has no such Dockerfile. What is done are the steps. */
+/** Errors: `input.invalid` if the context has expired or lacks the Dockerfile. The build itself runs in steps. */
 export async function buildImage(
   engine: Engine,
   action: BuildAction,
@@ -75,10 +75,10 @@ export async function buildImage(
     done: () => (action.push ? `Pushed ${action.image}@${digest}` : `Built ${action.image}`),
     standing: () =>
       id === ''
-        ? 'No image was made'
+        ? 'No image was built'
         : digest === '' && action.push
           ? `The image is on ${nodeName} only`
-          : 'The image is built',
+          : 'The image was built',
   }
   return {
     target: { kind: 'image', id: null, name: action.image },
@@ -95,7 +95,7 @@ export async function buildImage(
 export async function nodeNamed(nodeId: string, tools: ActionTools, signal: AbortSignal): Promise<string> {
   const node = (await tools.picture(signal)).nodes.get(nodeId)
   if (node === undefined)
-    throw new AppError('engine.notFound', 'The node that should build is not in this swarm.')
+    throw new AppError('engine.notFound', 'The selected build node is not in this swarm.')
   return node.hostname
 }
 
@@ -103,11 +103,10 @@ const login = z
   .object({ username: z.string(), password: z.string(), identitytoken: z.string() })
   .partial()
   .transform(({ username = '', password = '', identitytoken }) =>
-    // BuildKit takes a secret without a name for a token.
+    // BuildKit treats a password without a user name as a token.
     identitytoken ? { username: '', password: identitytoken } : { username, password },
   )
 
-/** The logins of all registries that the build may ask. */
 async function loginsFor(images: readonly string[], logins: ActionTools['logins']): Promise<Build['logins']> {
   const known = new Map<string, z.infer<typeof login>>()
   for (const image of images) {
@@ -118,7 +117,7 @@ async function loginsFor(images: readonly string[], logins: ActionTools['logins'
   return known
 }
 
-/** Builds, once the images that the Dockerfile begins from can be had. @param text of the Dockerfile. Errors: as `buildOn`. */
+/** Pulls base images if needed, then builds. Throws like `runBuild`. @param text the Dockerfile's content */
 export async function buildFrom(
   engine: Engine,
   text: string,
@@ -146,8 +145,8 @@ const infoRecord = z.object({
 })
 
 /**
- * BuildKit of engines before 23 knows neither `insecure-registries` nor the certificates in /etc/docker/certs.d; images that the
- * engine itself has pulled it finds.
+ * Before Docker 23, BuildKit ignores `insecure-registries` and the certificates in /etc/docker/certs.d. It does
+ * use images that the daemon has already pulled.
  */
 async function pullBases(
   engine: Engine,
@@ -161,7 +160,7 @@ async function pullBases(
   const isOld = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
   for (const image of images) {
     const { registry } = parseImage(image)
-    // As later engines do, an old one builds on the image that it has.
+    // Like newer Docker versions, use the local image if there is one.
     const look = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
     const isMissing = (): Promise<boolean> =>
       engineRequest(engine, look, signal).then(

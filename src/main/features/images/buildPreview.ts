@@ -1,4 +1,3 @@
-// What building an image does, before it is done.
 import { commandLine, withoutSecrets, type ActionOf } from '../../../shared/actions/index.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
@@ -23,23 +22,23 @@ export async function buildPreview(
   const where = action.node === null ? 'the connected engine' : await nodeNamed(action.node, tools, signal)
   const { registry } = parseImage(action.image)
   const hasLogin = action.push && (await tools.logins(action.image)) !== null
-  const ignored = context.ignored === 0 ? '' : `; .dockerignore leaves out ${context.ignored}`
+  const ignored = context.ignored === 0 ? '' : `; .dockerignore excludes ${context.ignored}`
   return {
     title: `Build ${action.image}?`,
     intro: '',
     consequences: [
       {
         tone: 'busy',
-        text: `${context.files} ${context.files === 1 ? 'file' : 'files'} (${preciseBytes(context.bytes)}) go to ${where}`,
-        detail: `It builds ${action.dockerfile}${ignored}.`,
+        text: `Sends ${context.files} ${context.files === 1 ? 'file' : 'files'} (${preciseBytes(context.bytes)}) to ${where}`,
+        detail: `Builds ${action.dockerfile}${ignored}.`,
       },
       action.push
         ? {
             tone: hasLogin ? 'ok' : 'idle',
             text: `The image is pushed to ${registry}`,
             detail: hasLogin
-              ? 'With the login that is known here.'
-              : 'Without a login: none for it is known here.',
+              ? 'Uses your credentials for this registry.'
+              : 'No credentials were found for this registry.',
           }
         : { tone: 'warn', text: `The image stays on ${where}`, detail: 'Other nodes cannot pull it.' },
     ],
@@ -47,6 +46,6 @@ export async function buildPreview(
     confirm: action.push ? 'Build and push' : 'Build image',
     destructive: false,
     typedName: null,
-    note: 'An image of the same name is replaced.',
+    note: 'Replaces any existing image with the same name.',
   }
 }

@@ -2,14 +2,14 @@ import protobuf from 'protobufjs/minimal.js'
 import { expect, it } from 'vitest'
 import { BuildProgress } from './buildProgress.ts'
 
-/** A message of texts by their fields. */
+/** Encodes a protobuf message from pairs of field number and value. */
 const message = (...fields: ReadonlyArray<readonly [number, string | Uint8Array]>): Uint8Array => {
   const writer = new protobuf.Writer()
   for (const [number, value] of fields) writer.uint32((number << 3) | 2).bytes(Buffer.from(value))
   return writer.finish()
 }
 
-it('tells steps and their output as docker does, and keeps what the failed one printed last, and where it began to fail', () => {
+it('prints steps like Docker, and records a failed step’s first error and last output', () => {
   const said: string[] = []
   const progress = new BuildProgress((line) => said.push(line))
   progress.read(message([1, message([1, 'a'], [3, '[1/2] FROM x'], [6, 'then'])]))
@@ -32,7 +32,7 @@ it('tells steps and their output as docker does, and keeps what the failed one p
   })
 })
 
-it('takes the last line for the reason where no line sounds like a failure, but not of what was killed', () => {
+it('falls back to the last line as the reason, unless the command was killed', () => {
   const firstOf = (error: string) => {
     const progress = new BuildProgress(() => {})
     progress.read(message([3, message([1, 'a'], [4, 'module a\nThis version is not available.\n'])]))

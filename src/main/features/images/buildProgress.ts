@@ -1,5 +1,6 @@
-// What BuildKit says of a build, as the lines of `docker build --progress=plain`. Each message is a moby.buildkit.v1.StatusResponse:
-// 1 steps (1 digest, 3 name, 4 cached, 6 completed, 7 error), 3 output (1 digest, 4 text), 4 warnings (3 text).
+// Formats BuildKit progress like `docker build --progress=plain`. Each message is a moby.buildkit.v1.StatusResponse
+// with these protobuf fields: 1 steps (1 digest, 3 name, 4 cached, 6 completed, 7 error), 3 output (1 digest,
+// 4 text) and 4 warnings (3 text).
 import protobuf from 'protobufjs/minimal.js'
 import { linesOf } from '../../core/actions/whileSpeaking.ts'
 
@@ -7,9 +8,9 @@ interface Step {
   readonly number: number
   readonly name: string
   readonly output: ReturnType<typeof linesOf>
-  /** The newest lines of output. */
+  /** The last few lines of output. */
   readonly last: string[]
-  /** The first line that tells of a failure: those after it mostly follow from it. */
+  /** The first line that looks like an error. Later errors are usually consequences of it. */
   first: string | null
 }
 
@@ -23,7 +24,7 @@ export class BuildProgress {
   readonly #say: (line: string) => void
   readonly #steps = new Map<string, Step>()
   readonly #told = new Set<string>()
-  /** The step that failed first, as in `[2/4] RUN npm ci`, with the end of its output. */
+  /** The first failed step, such as `[2/4] RUN npm ci`, with the end of its output. */
   failed: {
     readonly name: string
     readonly output: readonly string[]
@@ -45,7 +46,7 @@ export class BuildProgress {
         this.failed ??= {
           name: step.name,
           output: [...step.last],
-          // A command that was killed had more to say.
+          // The last line of a killed command (exit code 137) does not explain the failure.
           first: step.first ?? (/exit code: (?!137)/.test(textOf(error)) ? (step.last.at(-1) ?? null) : null),
         }
       if (state !== '') this.#once(`#${step.number} ${state}`)
@@ -83,7 +84,7 @@ export class BuildProgress {
 
 type Value = number | Uint8Array
 
-/** A message's fields by their numbers. */
+/** Returns the values by protobuf field number. */
 function fieldsOf(message: Uint8Array): Readonly<Record<number, readonly Value[] | undefined>> {
   const reader = protobuf.Reader.create(message)
   const found: Record<number, Value[]> = {}

@@ -1,5 +1,5 @@
-// The session of a BuildKit build: while it runs, BuildKit asks here for registry logins and build secrets. The Engine API
-// upgrades POST /session to HTTP/2, on which this program is the gRPC server (moby.filesync.v1.Auth, moby.buildkit.secrets.v1.Secrets).
+// BuildKit requests registry credentials and build secrets through a session. The Engine API upgrades POST /session
+// to HTTP/2, on which Swarmdeck is the gRPC server (moby.filesync.v1.Auth, moby.buildkit.secrets.v1.Secrets).
 import { randomUUID } from 'node:crypto'
 import { Duplex } from 'node:stream'
 import { Server, ServerCredentials, status, type handleUnaryCall } from '@grpc/grpc-js'
@@ -7,9 +7,9 @@ import protobuf from 'protobufjs/minimal.js'
 import type { Engine } from '../../core/docker/engine.ts'
 
 export interface SessionAnswers {
-  /** By the registry's host, as in `registry-1.docker.io`; null: BuildKit pulls without a login. */
+  /** Takes a host such as `registry-1.docker.io`. If it returns null, BuildKit pulls anonymously. */
   login(host: string): { readonly username: string; readonly password: string } | null
-  /** By the id in `RUN --mount=type=secret,id=…`; null where there is none. */
+  /** Takes the ID from `RUN --mount=type=secret,id=…`. Returns null for an unknown secret. */
   secret(id: string): string | null
 }
 
@@ -19,8 +19,8 @@ export interface BuildSession {
 }
 
 /**
- * Without a session BuildKit pulls nothing from a registry that wants a token, an anonymous one included. Null where the engine
- * offers none: POST /session is deprecated.
+ * BuildKit needs a session to pull from any registry that uses tokens, even anonymous ones.
+ * Returns null if Docker does not support the deprecated POST /session.
  */
 export async function openBuildSession(
   engine: Engine,
@@ -61,7 +61,10 @@ export async function openBuildSession(
   }
 }
 
-/** @param answer to the first text of the request; null: there is no such thing @returns the method's path */
+/**
+ * Registers a unary gRPC method and returns its path.
+ * @param answer takes the request's first string field, and returns null for NOT_FOUND
+ */
 function offer(
   server: Server,
   service: string,
@@ -71,7 +74,7 @@ function offer(
   const path = `/${service}/${name}`
   const handle: handleUnaryCall<Asked, Buffer> = ({ request: { text } }, reply) => {
     const found = answer(text)
-    if (found === null) reply({ code: status.NOT_FOUND, details: `${text} was not given` })
+    if (found === null) reply({ code: status.NOT_FOUND, details: `${text} was not provided` })
     else reply(null, Buffer.from(found.finish()))
   }
   server.addService(
@@ -91,7 +94,7 @@ function offer(
   return path
 }
 
-/** gRPC takes an empty text for no message at all, and BuildKit ends a session whose health check it was. */
+/** gRPC treats a bare empty string as a missing message, which would fail the health check and end the session. */
 interface Asked {
   readonly text: string
 }
@@ -123,7 +126,7 @@ const upgraded = (
           'X-Docker-Expose-Session-Name': 'swarmdeck',
           'X-Docker-Expose-Session-Grpc-Method': [...methods],
         },
-        // An empty body of a known length: the end of a chunked one would be read as HTTP/2.
+        // Send an empty body with a known length. A chunked body's terminator would be read as HTTP/2.
         file: Buffer.alloc(0),
         hijack: true,
         abortSignal: signal,
@@ -131,7 +134,7 @@ const upgraded = (
       },
       (error: unknown, socket: unknown) => {
         if (socket instanceof Duplex) resolve(socket)
-        else reject(error instanceof Error ? error : new Error('the engine opened no session'))
+        else reject(error instanceof Error ? error : new Error('Docker did not open a session'))
       },
     )
   })

@@ -1,4 +1,3 @@
-// Building and pushing through the Engine API: what is sent, what is said, and what a failure is called.
 import { afterEach, describe, expect, it } from 'vitest'
 import { contextOfFiles } from './buildContext.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
@@ -23,12 +22,12 @@ const pushing = async (body: unknown, login: string | null = null, status = 200)
 }
 
 describe('a push', () => {
-  it('reads the digest from the words of an engine with containerd’s image store', async () => {
+  it('reads the digest from the status text with the containerd image store', async () => {
     const digest = `sha256:${'a'.repeat(64)}`
     expect(await pushing({ status: `1: digest: ${digest} size: 700` })).toMatchObject({ digest })
   })
 
-  it('goes to the registry of the name with its login, and answers the digest', async () => {
+  it('sends credentials to the image’s registry and returns the digest', async () => {
     const { digest } = await pushing({ aux: { Digest: 'sha256:abc', Tag: '1' } }, 'bG9naW4')
     expect(digest).toBe('sha256:abc')
     expect(fake?.requests[0]).toMatchObject({
@@ -43,15 +42,15 @@ describe('a push', () => {
     [
       'unauthorized: authentication required',
       'registry.refused',
-      'Log in to registry.lab:5000 first: no login for it is known here.',
+      'Log in to registry.lab:5000 first. No credentials were found for it.',
     ],
     [
       'Get "https://x/v2/": dial tcp: lookup x: no such host',
       'registry.unreachable',
-      /^The node that builds must reach/,
+      /^The build node must be able to reach/,
     ],
     ['disk full', 'engine.failed', /./],
-  ])('that fails with "%s" is %s', async (error, code, hint) => {
+  ])('reports "%s" as %s', async (error, code, hint) => {
     await expect(pushing({ errorDetail: { message: error }, error })).rejects.toMatchObject({
       code,
       hint: expect.stringMatching(hint),
@@ -59,7 +58,7 @@ describe('a push', () => {
   })
 })
 
-it('what is built from is asked for before anything is sent, and named where it is not there', async () => {
+it('reports a missing Dockerfile before sending anything', async () => {
   fake = await fakeEngine(() => undefined)
   const context = contextOfFiles([{ path: 'app/Dockerfile', text: 'FROM x', encoding: 'utf8' }])
   const tools = toolsWith({ context: () => context, logins: async () => null })
@@ -75,7 +74,7 @@ it('what is built from is asked for before anything is sent, and named where it 
   } as const
   await expect(buildImage(fake.engine, action, tools, signal)).rejects.toMatchObject({
     field: 'dockerfile',
-    hint: 'Name one that is there: app/Dockerfile.',
+    hint: 'Choose one of these: app/Dockerfile.',
   })
   expect(fake.requests).toEqual([])
 })
@@ -88,7 +87,7 @@ describe('a build', () => {
     return buildOn(fake.engine, { ...what, secrets, node: 'node1', pullBases }, () => {}, signal)
   }
 
-  it('pulls what it begins from where the engine has no sessions, and refuses secrets', async () => {
+  it('pulls base images and rejects secrets if Docker has no sessions', async () => {
     const done: string[] = []
     fake = await fakeEngine(({ path, query }) => {
       if (path !== '/build') return undefined
@@ -98,7 +97,7 @@ describe('a build', () => {
     const pull = async () => void done.push('pulled')
     expect(await build({}, pull)).toBe('sha256:abc')
     expect(done).toEqual(['pulled', 'built with session null'])
-    await expect(build({ token: 'x' }, pull)).rejects.toThrow('takes no build secrets')
+    await expect(build({ token: 'x' }, pull)).rejects.toThrow('cannot receive build secrets')
   })
 
   it.each([
@@ -117,7 +116,7 @@ describe('a build', () => {
       'node1 does not trust r.test: certificate signed by unknown authority.',
       /certs\.d\/r\.test\/ca\.crt/,
     ],
-  ])('that cannot ask a registry ("%s") names it and the node', async (why, message, hint) => {
+  ])('names the node and the unreachable registry ("%s")', async (why, message, hint) => {
     const said = `failed to solve: r.test/a:1: failed to resolve source metadata for r.test/a:1: failed to do request: Head "https://r.test/v2/a/manifests/1": ${why}`
     fake = await fakeEngine(({ path }) =>
       path === '/build' ? { body: { errorDetail: { message: said }, error: said } } : undefined,
@@ -138,13 +137,13 @@ describe('the images of a Dockerfile', () => {
     ['FROM scratch\nCOPY --from=0 / /\nRUN echo \\\n  FROM no', {}, []],
     ['# syntax=docker/dockerfile:1\nFROM a', {}, ['docker/dockerfile:1', 'a']],
     ['from Alpine as A\nfrom a', {}, ['Alpine']],
-  ])('%j are those that are pulled', (text, args, images) => {
+  ])('are found in %j', (text, args, images) => {
     expect(imagesUsed(text, args)).toEqual(images)
   })
 })
 
-describe('what is said while work goes on', () => {
-  it('comes in its lines, without colours, and all of it before the end or the failure', async () => {
+describe('streamed output', () => {
+  it('is split into lines, stripped of colors and flushed before a failure', async () => {
     const work = whileSpeaking(async (say) => {
       const lines = linesOf(say)
       lines.write('\u001B[32mone\u001B[0m\ntw')

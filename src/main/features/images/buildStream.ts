@@ -1,4 +1,4 @@
-// Builds and pushes through the Engine API: what the engine says line by line, and which step failed.
+// Builds and pushes images through the Engine API, streams the output, and explains failures.
 import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
 import { z } from 'zod'
@@ -30,18 +30,18 @@ export interface Build {
   readonly target: string | undefined
   readonly args: Readonly<Record<string, string>>
   readonly image: string
-  /** By registry, Docker Hub's as `docker.io`. */
+  /** By registry. Docker Hub's key is `docker.io`. */
   readonly logins: ReadonlyMap<string, { readonly username: string; readonly password: string }>
   readonly secrets: Readonly<Record<string, string>>
-  /** The name of the node that builds. */
+  /** The build node's name, for messages. */
   readonly node: string
-  /** Has the engine pull what the Dockerfile begins from, with its logins: asked where BuildKit cannot ask for those. */
+  /** Pulls the base images with credentials. Called if BuildKit has no session to request them through. */
   readonly pullBases: () => Promise<void>
 }
 
 /**
- * POST /build with the context as tar, by BuildKit. @param say hears each line
- * @returns the image's id, empty where the engine does not say. Errors: `build.failed` with the step that failed, `link.lost`, those of the engine.
+ * Runs a BuildKit build. Returns the image ID, or '' if Docker does not report it.
+ * Errors: `build.failed` with the failed step, `link.lost`, or any Docker error.
  */
 export async function buildOn(
   engine: Engine,
@@ -71,9 +71,9 @@ export async function buildOn(
       if (secret !== undefined)
         throw new AppError(
           'build.failed',
-          `The engine of ${node} takes no build secrets from here: ${secret}.`,
+          `Docker on ${node} cannot receive build secrets from Swarmdeck: ${secret}.`,
           {
-            hint: 'Build on a node with another release of Docker, or build with docker build --secret there.',
+            hint: 'Build on a node with another Docker version, or run docker build --secret on this node.',
           },
         )
       await build.pullBases()
@@ -99,7 +99,7 @@ export async function buildOn(
     if (signal.aborted) throw new AppError('cancelled', 'The build was stopped.', { cause: error })
     if (error instanceof AppError) throw error
     const known = swarmError(error, `the build of ${image}`)
-    // What is wrong with the Dockerfile as such is refused before the first step.
+    // Docker rejects an invalid Dockerfile before the first step.
     throw known.code === 'engine.invalid' || /dockerfile/i.test(known.message)
       ? failed(known.message, progress.failed, node)
       : known
@@ -112,8 +112,8 @@ export async function buildOn(
 }
 
 /**
- * POST /images/{name}/push. @param login X-Registry-Auth, null where there is none
- * @returns the digest, `sha256:…`. Errors: `registry.refused`, `registry.unreachable`, `link.lost`, those of the engine.
+ * Returns the digest. Errors: `registry.refused`, `registry.unreachable`, `link.lost`, or any Docker error.
+ * @param login the X-Registry-Auth header, or null
  */
 export async function pushFrom(
   engine: Engine,
@@ -141,7 +141,7 @@ export async function pushFrom(
       const status = words === 'Pushing' ? pushedInWords(sent) : words
       if (status && seen.get(id ?? '') !== status) say(id ? `${id}: ${status}` : status)
       if (status) seen.set(id ?? '', status)
-      // With containerd's image store, the engine tells the digest in words only.
+      // With the containerd image store, Docker reports the digest only in the status text.
       const told = typeof aux === 'object' ? aux?.Digest : undefined
       digest = told || /: digest: (sha256:[0-9a-f]{64}) /.exec(words ?? '')?.[1] || digest
       const failure = streamFailure(each)
@@ -153,21 +153,21 @@ export async function pushFrom(
   }
   signal.throwIfAborted()
   if (digest === '')
-    throw new AppError('engine.failed', `The engine did not say under which digest ${image} was pushed.`)
+    throw new AppError('engine.failed', `Docker did not report a digest after pushing ${image}.`)
   return digest
 }
 
-/** What is smaller is there before anybody reads of it. */
+/** Smaller layers upload too quickly for progress to be useful. */
 const longPush = 16 * 2 ** 20
-/** In quarters, so that a log stays short; null where nothing new is to be told. */
+/** Reports in steps of 25% to keep the log short. Returns null if there is nothing to report. */
 function pushedInWords(sent: z.infer<typeof said>['progressDetail']): string | null {
   const { current, total } = sent ?? {}
   if (!current || !total || total < longPush) return null
   const quarter = Math.floor((4 * Math.min(current, total)) / total)
-  return quarter === 0 ? null : `${25 * quarter} % of ${preciseBytes(total)} sent`
+  return quarter === 0 ? null : `${25 * quarter}% of ${preciseBytes(total)} sent`
 }
 
-/** @param step as in `[build 2/4] RUN npm ci` */
+/** @param step has a name such as `[build 2/4] RUN npm ci` */
 function failed(because: string, step: BuildProgress['failed'], node: string): AppError {
   const words = because
     .trim()
@@ -176,7 +176,7 @@ function failed(because: string, step: BuildProgress['failed'], node: string): A
   const unreached = registryFailure(words, node)
   if (unreached !== null) return unreached
   if (/no space left on device/i.test(`${words} ${step?.output.join(' ') ?? ''}`))
-    return new AppError('build.failed', 'The build failed: the disk of the node that builds is full.', {
+    return new AppError('build.failed', 'The build failed because the build node’s disk is full.', {
       hint: 'Free space on the Images page, or build on another node.',
     })
   if (step === null) return new AppError('build.failed', `The build failed: ${words}.`)
@@ -189,13 +189,13 @@ function failed(because: string, step: BuildProgress['failed'], node: string): A
     details: { step: number, instruction: what, output: step.output },
     ...(step.output.length === 0
       ? /pull access denied|unauthorized|authorization failed|insufficient_scope/i.test(words)
-        ? { hint: 'Save a login for the registry of the base image in Settings ▸ Registries.' }
+        ? { hint: 'Add credentials for the base image’s registry in Settings ▸ Registries.' }
         : {}
-      : { hint: `Its last output: ${step.output.join(' ⏎ ').slice(0, 400)}` }),
+      : { hint: `Last output: ${step.output.join(' ⏎ ').slice(0, 400)}` }),
   })
 }
 
-/** Where a base image could not be asked for; null where something else failed. */
+/** Returns an error if a base image's registry was unreachable, and null for any other failure. */
 function registryFailure(words: string, node: string): AppError | null {
   const [, registry = '', why = ''] =
     /(?:failed to do request|failed to fetch \S+ token): (?:Head|Get|Post) "?https?:\/\/([^/"]+)[^ ]*: (.*)$/s.exec(
@@ -208,16 +208,16 @@ function registryFailure(words: string, node: string): AppError | null {
   if (/no such host|lookup .*(?:misbehaving|timeout|refused)|name resolution/.test(why))
     return unreachable(
       `${who} cannot resolve ${registry}.`,
-      `The build needs a base image from there. Check DNS on ${node}: getent hosts ${registry.replace(/:\d+$/, '')}`,
+      `The build needs a base image from this registry. Check DNS on ${node}: getent hosts ${registry.replace(/:\d+$/, '')}`,
     )
   if (/x509|certificate|HTTP response to HTTPS/.test(why))
     return unreachable(
       `${who} does not trust ${registry}: ${why.replace(/^.*(?:tls: |x509: )/s, '')}.`,
-      `Put its certificate authority into /etc/docker/certs.d/${registry}/ca.crt on ${node}.`,
+      `Save its CA certificate as /etc/docker/certs.d/${registry}/ca.crt on ${node}.`,
     )
   return unreachable(
     `${who} cannot reach ${registry}: ${why.replace(/^.*: /s, '')}.`,
-    `The build needs a base image from there. Check the firewall and the proxy of Docker on ${node}: curl -I https://${registry}/v2/`,
+    `The build needs a base image from this registry. Check the firewall and Docker’s proxy settings on ${node}: curl -I https://${registry}/v2/`,
   )
 }
 
@@ -227,11 +227,11 @@ function refused(because: string, registry: string, hasLogin: boolean): AppError
     return hasLogin
       ? new AppError('registry.refused', `${registry} refused the push: ${words}.`)
       : new AppError('registry.refused', `${registry} refused the push: ${words}.`, {
-          hint: `Log in to ${registry} first: no login for it is known here.`,
+          hint: `Log in to ${registry} first. No credentials were found for it.`,
         })
   if (/no such host|connection refused|timeout|i\/o|dial tcp|server gave HTTP|x509|no route/i.test(words))
     return new AppError('registry.unreachable', `The push to ${registry} failed: ${words}.`, {
-      hint: 'The node that builds must reach the registry: check its address, certificate, and insecure-registries there.',
+      hint: 'The build node must be able to reach the registry. Check the address, the certificate and the node’s insecure-registries setting.',
     })
   return new AppError('engine.failed', `The push to ${registry} failed: ${words}.`)
 }
@@ -259,7 +259,7 @@ function dialled(engine: Engine, dial: Dial, signal: AbortSignal): Promise<Incom
         if (error !== null && error !== undefined)
           reject(error instanceof Error ? error : new Error('the request failed', { cause: error }))
         else if (isResponse(answer)) resolve(answer)
-        else reject(new Error('the engine gave no stream'))
+        else reject(new Error('Docker did not return a stream'))
       },
     )
   })

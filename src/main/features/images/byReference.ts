@@ -1,12 +1,11 @@
-// Finds what is known of an image by the references that people and services use for it.
+// An index that matches image references (IDs, tags and digests) to the images on a node.
 import { parseImage } from '../../core/docker/imageReference.ts'
 
-/** An image as one engine has it. */
 export interface Named {
   readonly id: string
-  /** As in `nginx:1.27`. */
+  /** For example, `nginx:1.27`. */
   readonly tags: readonly string[]
-  /** As in `nginx@sha256:…`. */
+  /** For example, `nginx@sha256:…`. */
   readonly digests: readonly string[]
 }
 
@@ -17,8 +16,8 @@ const tagKey = (reference: string): string => {
 const digestIn = (reference: string): string | null => parseImage(reference).digest
 
 /**
- * `name:tag@sha256:…` means the image of that digest, whatever its tag is by now. Its tag counts only for an image without a
- * digest: one that was built or loaded there.
+ * `name:tag@sha256:…` matches by digest, even if the tag has moved. It matches by tag only if the image has no
+ * digest because it was built or loaded on the node.
  */
 export class ByReference<T> {
   readonly #exact = new Map<string, T[]>()
@@ -38,7 +37,7 @@ export class ByReference<T> {
     }
   }
 
-  /** Each value once. */
+  /** Returns the matching values without duplicates. */
   of({ id, tags, digests }: Named): T[] {
     const exact = [id, ...digests.flatMap((each) => digestIn(each) ?? []), ...tags.map(tagKey)]
     return [

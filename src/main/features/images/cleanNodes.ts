@@ -1,5 +1,5 @@
-// Removes from nodes what a plan lets go. Each node is read anew just before, and one thing is removed at a time: `docker system
-// prune` may take the one name of an image that a service asks for.
+// Applies cleanup plans. Each node is read again first, and objects are removed one by one, because
+// `docker system prune` could remove the only reference to an image that a service needs.
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { SpaceItem, SpacePlan } from '../../../shared/storage/freeSpace.ts'
 import type { ImagesReading } from '../../../shared/model/image.ts'
@@ -15,10 +15,10 @@ import { removeVolume } from '../storage/index.ts'
 import { readImages, type ReadImagesParts } from './readImages.ts'
 
 export type CleaningParts = ReadImagesParts & { readonly tools: ActionTools }
-/** What may go, a plan for each node that was read. */
+/** Returns one plan for each node that was read. */
 type PlanOf = (reading: ImagesReading) => readonly SpacePlan[]
 
-/** Each node for itself: one that fails is named and stops no other. */
+/** A failure on one node is reported and does not stop the others. */
 export function cleaning(parts: CleaningParts, nodes: readonly SwarmNode[], planOf: PlanOf): Follow {
   let freed = 0
   const places = nodes.map((node) => ({
@@ -68,7 +68,7 @@ async function clean(
       try {
         gone.push({ ...item, bytes: await remove(engine, item, signal) })
       } catch (error) {
-        // Something has begun to use it since: it stays, as it should.
+        // The object has come into use since it was planned, so keep it.
         if (!(error instanceof AppError) || !['engine.conflict', 'volume.inUse'].includes(error.code))
           throw error
         kept.push(item.name)
@@ -76,7 +76,7 @@ async function clean(
     }
   }
   const bytes = gone.reduce((sum, each) => sum + each.bytes, 0)
-  const stayed = kept.length === 0 ? '' : `; ${listed(kept)} stayed, in use again`
+  const stayed = kept.length === 0 ? '' : `; kept ${listed(kept)} (in use again)`
   return {
     bytes,
     log: gone.map((each) => `${node.hostname}: removed ${each.name} (${preciseBytes(each.bytes)})`),
@@ -85,7 +85,7 @@ async function clean(
   }
 }
 
-/** @returns how many bytes it took; 0 where it was gone already */
+/** Returns the bytes freed, or 0 if the object was already gone. */
 async function remove(engine: Engine, item: SpaceItem, signal: AbortSignal): Promise<number> {
   const { kind, id, name, bytes, references = [] } = item
   const take = (path: string): Promise<boolean> =>
@@ -104,9 +104,9 @@ async function remove(engine: Engine, item: SpaceItem, signal: AbortSignal): Pro
     case 'volume':
       return (await removeVolume(engine, id, false, signal)) ? bytes : 0
     case 'image': {
-      // By name, without force: with the last of its names the engine looks whether a container has it, and removes it.
+      // Remove by name, without force. For the last name, Docker checks for containers and deletes the image.
       let was = false
-      // The id at last: where all names are gone, so is the image.
+      // Try the ID last. If the image had names, it is already gone by then.
       for (const reference of [...references, id]) was = (await take(`/images/${reference}`)) || was
       return was ? bytes : 0
     }
@@ -128,7 +128,7 @@ const spaceReclaimed = (answer: unknown): number => {
   return said && typeof answer.SpaceReclaimed === 'number' ? answer.SpaceReclaimed : 0
 }
 
-/** `9 images, 19 ended containers and build cache`. */
+/** For example, `9 images, 19 stopped containers and build cache`. */
 export function whatIn(items: readonly SpaceItem[]): string {
   const of = (kind: SpaceItem['kind'], one: string): string[] => {
     const count = items.filter((each) => each.kind === kind).length
@@ -136,7 +136,7 @@ export function whatIn(items: readonly SpaceItem[]): string {
   }
   return listed([
     ...of('image', 'image'),
-    ...of('container', 'ended container'),
+    ...of('container', 'stopped container'),
     ...of('network', 'network'),
     ...of('volume', 'volume'),
     ...(items.some(({ kind }) => kind === 'buildCache') ? ['build cache'] : []),

@@ -1,4 +1,4 @@
-// Space freed on the demo swarm through the whole application.
+// Tests image cleanup through the whole app against the demo swarm.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ImagesReading } from '../../../shared/model/image.ts'
 import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
@@ -22,7 +22,7 @@ async function read(): Promise<ImagesReading> {
 }
 const namesIn = ({ images }: ImagesReading): string[] => images.map(({ name }) => name)
 
-test('REST tells what would go, by how long it is unused, and changes nothing on a dry run', async () => {
+test('a REST dry run lists images by how long they were unused, and changes nothing', async () => {
   const host = await startTestHost(demo.app.handlers)
   const names = async (unused?: unknown, unknown = false): Promise<string> => {
     const chosen = unused === undefined ? {} : { unused, unknown }
@@ -48,7 +48,7 @@ test('REST tells what would go, by how long it is unused, and changes nothing on
   }
 })
 
-test('what a service or its rollback needs stays on every node, the rest goes, and volumes ask for their word', async () => {
+test('pruning keeps current and rollback images, and needs typed confirmation for volumes', async () => {
   const before = await read()
   expect(before.nodes.map(({ state }) => state)).toEqual(['read', 'read', 'read', 'read', 'read'])
   const nodes = before.nodes.map(({ hostname }) => hostname)
@@ -73,7 +73,7 @@ test('what a service or its rollback needs stays on every node, the rest goes, a
   expect((await read()).spaces.flatMap((each) => each.volumes)).toEqual([])
 })
 
-test('an image is pulled on chosen nodes, and chosen ones are removed but for what is needed', async () => {
+test('pulls an image on selected nodes, and removes selected images unless they are needed', async () => {
   const image = 'registry.example.com/shop/web:5.0.0'
   const place = async (): Promise<string[]> =>
     (await read()).images.find(({ name }) => name === image)?.on.map(({ hostname }) => hostname) ?? []
@@ -90,7 +90,7 @@ test('an image is pulled on chosen nodes, and chosen ones are removed but for wh
   }))
   const preview = await demo.preview({ kind: 'image.remove', images: chosen })
   expect(preview.consequences.map(({ text }) => text).join()).toMatch(
-    /are freed on demo-node1 and demo-node4\..*shop\/web:4\.12\.0 stays on demo-node1/,
+    /will be freed on demo-node1 and demo-node4\..*shop\/web:4\.12\.0 stays on demo-node1/,
   )
   expect(await demo.ended({ kind: 'image.remove', images: chosen })).toMatchObject({ state: 'converged' })
   expect(await place()).toEqual([])

@@ -1,9 +1,9 @@
-// What is read of a Dockerfile before a build: that it is there, and which images it begins from.
+// Finds a build's Dockerfile and the images it depends on.
 import { AppError } from '../../../shared/errors.ts'
 import { decodeTextFile } from '../../core/platform/textFiles.ts'
 import type { BuildContext } from './buildContext.ts'
 
-/** Errors: `input.invalid` where the context holds no such file. */
+/** Errors: `input.invalid` if the file is not in the context. */
 export async function dockerfileIn(context: BuildContext, path: string): Promise<string> {
   const tidy = path
     .split('/')
@@ -12,12 +12,12 @@ export async function dockerfileIn(context: BuildContext, path: string): Promise
   const entry = context.entries.find((each) => each.path === tidy)
   if (entry === undefined || entry.content.kind === 'folder') {
     const others = context.dockerfiles
-    throw new AppError('input.invalid', `There is no ${path} in what is to be built.`, {
+    throw new AppError('input.invalid', `The build context has no ${path}.`, {
       field: 'dockerfile',
       hint:
         others.length === 0
           ? 'Add a Dockerfile to the folder.'
-          : `Name one that is there: ${others.slice(0, 5).join(', ')}.`,
+          : `Choose one of these: ${others.slice(0, 5).join(', ')}.`,
     })
   }
   if (entry.content.kind === 'link') return ''
@@ -26,7 +26,7 @@ export async function dockerfileIn(context: BuildContext, path: string): Promise
   return decodeTextFile(Buffer.concat(pieces))
 }
 
-/** Of `# syntax=`, FROM and COPY --from, with ARGs that stand before the first FROM filled in; stages of its own are left out. */
+/** Reads `# syntax=`, FROM and COPY --from, with ARG values expanded. Skips references to build stages. */
 export function imagesUsed(text: string, args: Readonly<Record<string, string>>): string[] {
   const stages = new Set<string>()
   const values = new Map<string, string>()

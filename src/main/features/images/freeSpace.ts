@@ -1,4 +1,4 @@
-// Frees space on nodes: what it would remove from each, and the removal.
+// Previews and runs the action that frees disk space on nodes.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { volumesWord } from '../../../shared/actions/images.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -12,7 +12,7 @@ import { cleaning, lastReading, whatIn, type CleaningParts } from './cleanNodes.
 
 type Wish = ActionOf<'image.prune'>
 
-/** Errors: `engine.notFound` for a node that is not there. */
+/** Errors: `engine.notFound` for an unknown node. */
 export async function previewFreeSpace(
   parts: CleaningParts,
   wish: Wish,
@@ -28,24 +28,24 @@ export async function previewFreeSpace(
   return {
     subject: where,
     title: `Free ${preciseBytes(bytes)} on ${where}?`,
-    intro: 'No running task needs any of this. An image that is needed again is pulled again.',
+    intro: 'No running task needs any of this. Removed images are pulled again when needed.',
     consequences: [
       ...plans.map(({ hostname, goes, bytes: own }) =>
         consequence(
           goes.length === 0 ? 'idle' : 'ok',
-          goes.length === 0 ? `Nothing can go from ${hostname}.` : `${hostname}: ${preciseBytes(own)}.`,
+          goes.length === 0 ? `Nothing to remove on ${hostname}.` : `${hostname}: ${preciseBytes(own)}.`,
           whatIn(goes),
         ),
       ),
       ...missing.map(({ hostname, error }) =>
-        consequence('warn', `${hostname} is left out.`, error?.message ?? ''),
+        consequence('warn', `${hostname} is skipped.`, error?.message ?? ''),
       ),
       ...(volumes.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `What is in ${counted(volumes.length, 'volume')} is lost.`,
+              `The data in ${counted(volumes.length, 'volume')} will be lost.`,
               listed(volumes.map(({ name }) => name)),
             ),
           ]),
@@ -58,7 +58,7 @@ export async function previewFreeSpace(
   }
 }
 
-/** Errors: `engine.notFound` for a node that is not there, `input.invalid` where volumes are to go and the word is missing. */
+/** Errors: `engine.notFound` for an unknown node, `input.invalid` if volumes are included without confirmation. */
 export async function freeSpace(parts: CleaningParts, wish: Wish): Promise<Accepted> {
   if (wish.volumes && wish.typedName !== volumesWord)
     throw new AppError('input.invalid', `Type ${volumesWord} to remove unused volumes as well.`, {

@@ -1,4 +1,3 @@
-// Which images are the same on other nodes, and what needs them.
 import { describe, expect, it } from 'vitest'
 import { sampleTask } from '../../../testing/shared/samples.ts'
 import type { EngineContainer } from '../storage/nodeVolumes.ts'
@@ -54,14 +53,14 @@ const scene = (part: Partial<ImageScene> = {}): ImageScene => ({
 const service = (present: string, previous: string | null = null) => ({ name: 'web', present, previous })
 const pulled = (letter: string, of: string): EngineImage => image(letter, [], [`shop/web@${digest(of)}`])
 
-/** Needs of the only image of one node. */
+/** Lists what needs the image on a node that has only this image. */
 const needs = (one: EngineImage, given: Partial<ImageScene>, part: Partial<NodeContents> = {}): string[] =>
   groupImages([node('n1', { images: [one], ...part })], scene(given)).images.flatMap(({ on }) =>
     on.flatMap((each) => each.needs.map(({ kind, name }) => `${kind} ${name}`)),
   )
 
 describe('rows', () => {
-  it('name a part of a thousand services on each of very many nodes, those that use the image now first', () => {
+  it('limit the listed services in a large cluster, with current users first', () => {
     const services = Array.from({ length: 1_000 }, (_, at) => ({
       ...(at < 999 ? service(web2, web1) : service(web1)),
       name: `s${at}`,
@@ -72,7 +71,7 @@ describe('rows', () => {
     expect(last?.needs[0]).toEqual({ kind: 'present', name: 's999' })
   })
 
-  it('are one for an image that engines know by other ids, named as a service calls it', () => {
+  it('merge an image that has different IDs, and use the service’s tag', () => {
     const { images } = groupImages(
       [
         node('n1', {
@@ -95,14 +94,14 @@ describe('rows', () => {
 })
 
 describe('an image is needed', () => {
-  it('by the present and the previous version of a service, wherever it may run', () => {
+  it('on every node by the current and previous version of a service', () => {
     const services = [service(web2, web1)]
     expect(needs(pulled('a', '2'), { services })).toEqual(['present web'])
     expect(needs(pulled('a', '1'), { services })).toEqual(['previous web'])
     expect(needs(pulled('a', '3'), { services })).toEqual([])
   })
 
-  it('as the previous version, too, where a later update left the image as it was', () => {
+  it('as the previous version, even if a later update kept the image', () => {
     const uses = [
       { service: 'web', image: web2, seenAt: '2026-01-03T00:00:00.000Z' },
       { service: 'web', image: web1, seenAt: '2026-01-02T00:00:00.000Z' },
@@ -114,13 +113,13 @@ describe('an image is needed', () => {
     }
   })
 
-  it('by an app that can go back to it', () => {
+  it('by an app that can roll back to it', () => {
     const services = [{ ...service(web2), earlier: [web2, web1] }]
     expect(needs(pulled('a', '1'), { services })).toEqual(['previous web'])
     expect(needs(pulled('a', '2'), { services })).toEqual(['present web'])
   })
 
-  it('by its digest, not by a tag that has moved on; by its tag where it has no digest', () => {
+  it('by digest if it has one, and otherwise by tag', () => {
     const services = [service(web1)]
     expect(needs(image('a', ['shop/web:1'], [`shop/web@${digest('9')}`]), { services })).toEqual([])
     expect(needs(image('a', ['shop/web:1']), { services })).toEqual(['present web'])
@@ -130,7 +129,7 @@ describe('an image is needed', () => {
     expect(needs(image('a'), { services: [service(digest('a'))] })).toEqual(['present web'])
   })
 
-  it('by containers that run or were only created, and by tasks that are about to pull it', () => {
+  it('by running or created containers, and by starting tasks', () => {
     const one = pulled('a', '1')
     expect(needs(one, {}, { containers: [container()] })).toEqual(['running web'])
     // The containerd store gives the container another id.
@@ -141,7 +140,7 @@ describe('an image is needed', () => {
     expect(needs(one, {}, { tasks: [preparing] })).toEqual(['starting web'])
   })
 
-  it('no more by a container that has ended, which tells when it was used last', () => {
+  it('no longer by an exited container, which sets its last use', () => {
     const ended = container({ running: false, ended: true })
     const found = groupImages(
       [

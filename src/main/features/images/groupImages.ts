@@ -1,4 +1,4 @@
-// The images of all nodes side by side, and why each has to stay where it is. Pure.
+// Merges the images of all nodes into one list, and works out what needs each image on each node.
 import type { Image, ImageNeed, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
@@ -8,19 +8,19 @@ import type { ImageUse } from '../../core/store/imageUses.ts'
 import type { EngineContainer } from '../storage/index.ts'
 import type { EngineImage, NodeContents } from './nodeContents.ts'
 
-/** A service with the image of its spec and that of the spec that a rollback leads back to. */
+/** The images of a service's current spec and of its rollback spec. */
 export interface ServiceVersions {
   readonly name: string
   readonly present: string
   readonly previous: string | null
-  /** Others that can be gone back to, as an app's. */
+  /** Other rollback targets, such as an app's earlier versions. */
   readonly earlier?: readonly string[]
 }
 export interface ImageScene {
   readonly services: readonly ServiceVersions[]
   /** Names of the volumes that services mount. */
   readonly mounted: ReadonlySet<string>
-  /** Of all nodes, as far as they are known. */
+  /** The recorded usage history of all nodes. */
   readonly uses: readonly ImageUse[]
 }
 export interface FoundContents {
@@ -28,7 +28,7 @@ export interface FoundContents {
   readonly answer: NodeContents
 }
 
-/** Of the services that name an image in their spec, each node lists its share of so many, and at least so many. */
+/** Limits the response size: the services listed per image are divided among the nodes, with a minimum each. */
 const namedInAll = 5_000
 const fewestNamed = 10
 
@@ -49,7 +49,7 @@ export function groupImages(
   for (const { image, seenAt } of scene.uses) used.add(image, seenAt)
   const most = Math.max(fewestNamed, Math.floor(namedInAll / found.length))
   const known = new Map<string, { readonly needs: readonly ImageNeed[]; readonly seenAt: string | null }>()
-  /** What the swarm says of an image is the same on each node that has it. */
+  /** Cached, because an image's use by services is the same on every node. */
   const inSwarm = (image: EngineImage) => {
     const key = [image.id, ...image.tags, ...image.digests].join(' ')
     const facts = known.get(key) ?? {
@@ -69,7 +69,7 @@ export function groupImages(
       if (hasEnded(task.phase) || task.phase === 'running') continue
       starting.add(task.image, { kind: 'starting', name: task.name.replace(/\.[^.]*$/, '') })
     }
-    // The id alone may mislead: the containerd store gives containers and images others.
+    // Match by name too, because the containerd store can report different IDs for an image and its containers.
     const holding = new ByReference<EngineContainer>()
     for (const container of answer.containers) {
       holding.add(container.imageId, container)
@@ -112,13 +112,13 @@ const latest = (times: readonly string[]): string | null => {
 
 const isSame = (one: string, other: string): boolean => familiarImage(one) === familiarImage(other)
 
-/** An update that left the image as it was hides the version before it from the engine. */
+/** After an update that keeps the image, Docker's PreviousSpec no longer has the previous image, so use the history. */
 function lastOther(present: string, uses: readonly ImageUse[]): string | null {
   const others = uses.filter((use) => !isSame(use.image, present))
   return others.toSorted((a, b) => a.seenAt.localeCompare(b.seenAt)).at(-1)?.image ?? null
 }
 
-/** A node that pulls for a service keeps the digest alone: what tag that had, only services and tasks tell. */
+/** An image that was pulled for a service has only a digest. Its tag is known only from services and tasks. */
 function tagsByDigest({ services, uses }: ImageScene): ReadonlyMap<string, string> {
   const references = [
     ...uses.map(({ image }) => image),
@@ -137,7 +137,7 @@ interface Placed {
   readonly onNode: NodeImage
 }
 
-/** Images are the same where they share an id or a digest: engines with another store give another id. */
+/** Matches by ID or digest, because different image stores assign different IDs. */
 function sameOnes(all: readonly Placed[], tags: ReadonlyMap<string, string>): Image[] {
   const groups = new Map<string, { readonly members: Placed[]; readonly keys: string[] }>()
   for (const placed of all) {
@@ -164,7 +164,7 @@ function rowOf(group: readonly Placed[], tagOf: ReadonlyMap<string, string>): Im
   const tags = [
     ...new Set([
       ...digests.flatMap((each) => tagOf.get(digestOf(each)) ?? []),
-      // The containerd store says `nginx:1.27@sha256:…` for what a service has pulled.
+      // The containerd store reports `nginx:1.27@sha256:…` for an image that was pulled for a service.
       ...group.flatMap(({ image }) => image.tags.map((tag) => familiarImage(tag.replace(/@.*/, '')))),
     ]),
   ]

@@ -1,4 +1,4 @@
-// Images, read over the node links, and their newer versions, looked up in their registries.
+// Handlers that list the images on nodes and check registries for newer versions.
 import { demoRegistry } from '../../../demo/registryTags.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -26,7 +26,7 @@ export const imagesHandlers = ({ clusters, tools, newer }: Parts): Handlers['ima
   },
 })
 
-/** However it is connected to. */
+/** Uses an engine label, so that it works for any type of connection. */
 const isDemo = ({ nodes }: ClusterState): boolean =>
   [...nodes.values()].some(({ engineLabels }) => engineLabels['swarmdeck.demo'] === 'true')
 

@@ -1,4 +1,4 @@
-// Things that are too large to travel twice: kept in memory under an id until somebody takes them, an hour at most.
+// Holds values that are too large to send twice in memory, under an ID, for up to an hour.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 
@@ -6,12 +6,12 @@ const keptMs = 60 * 60_000
 const keptAtMost = 20
 
 export interface HeldOptions {
-  /** As in `build context`, for the error. */
+  /** Used in the error message, for example `build context`. */
   readonly what: string
   readonly now?: () => number
 }
 
-/** Owns what it holds: what is too old, or one too many, is let go. */
+/** Evicts the oldest entry when it is full. */
 export class Held<T> {
   readonly #what: string
   readonly #now: () => number
@@ -22,7 +22,7 @@ export class Held<T> {
     this.#now = now
   }
 
-  /** @returns the id it is had by */
+  /** Returns the new entry's ID. */
   keep(thing: T): string {
     this.#sweep()
     const id = randomUUID()
@@ -34,12 +34,12 @@ export class Held<T> {
     return id
   }
 
-  /** It stays, so that what failed can be tried again. Errors: `input.invalid` where it is gone. */
+  /** Keeps the entry, so that a failed action can be retried. Errors: `input.invalid` if it has expired. */
   get(id: string): T {
     this.#sweep()
     const found = this.#things.get(id)
     if (found === undefined)
-      throw new AppError('input.invalid', `The ${this.#what} is no longer kept here.`, {
+      throw new AppError('input.invalid', `The ${this.#what} has expired.`, {
         hint: 'Choose the files again; they are kept for an hour.',
       })
     return found.thing

@@ -49,7 +49,7 @@ export function createImagesFeature(
   { deps, store, clusters }: Core,
   { git, logins, tools }: ImagesFeatureDeps,
 ) {
-  const contexts = new Held<BuildContext>({ what: 'build’s folder' })
+  const contexts = new Held<BuildContext>({ what: 'build context' })
   const uses = imageUses(store.database)
   let registry: Promise<ImageRegistry> | null = null
   const reader = registryReader(deps.fetch)

@@ -1,4 +1,3 @@
-// Newer versions: which tag counts as one, how registries are asked, and that they are asked once a day.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NewerTag } from '../../../shared/model/image.ts'
@@ -30,7 +29,7 @@ describe('the newest version', () => {
     expect(newestWithin(tag, ['7.7.0', '7.7.7', '7.7.3', '7.9.0', '9.0.0', 'latest'], step)).toBe(found)
   })
 
-  it('is none after the newest, nor after what is no version', () => {
+  it('does not exist for the highest version or a non-version tag', () => {
     expect(newestVersions('7.7.7', ['7.7.6', '7.7.7'])).toEqual([])
     for (const tag of ['latest', 'bookworm', '20240101', 'a81c7e0'])
       expect(newestVersions(tag, ['1.0', '9.0'])).toEqual([])
@@ -57,19 +56,19 @@ describe('the newest version', () => {
     expect(newestWithin(tag, tags.split(' '), 'patch', path)).toBe(found)
   })
 
-  it('of PostGIS is a minor version while both major versions stay', () => {
+  it('of PostGIS keeps both major versions in its tag', () => {
     const tags = ['16-3.5', '16-4.0', '17-3.5', '16-3.6-alpine']
     expect(newestVersions('16-3.4', tags, 'postgis/postgis')).toEqual([{ tag: '16-3.5', step: 'minor' }])
     expect(newestWithin('16-3.4', tags, 'minor', 'postgis/postgis')).toBe('16-3.5')
   })
 
-  it('is not a year after a small number', () => {
+  it('is not a date-based tag if the current tag is not', () => {
     expect(newestVersions('10.11.8', ['2021.12.16'])).toEqual([])
     expect(newestVersions('2025.12.1', ['2026.1.0'])).toEqual([{ tag: '2026.1.0', step: 'major' }])
   })
 })
 
-describe('looking up', () => {
+describe('update checks', () => {
   let asked: string[]
   let logins: Login | null
   let now: number
@@ -102,7 +101,7 @@ describe('looking up', () => {
     return last.toSorted((a, b) => a.image.localeCompare(b.image))
   }
 
-  it('asks once a day, once a repository, and only for a newer build of tags that are no version', async () => {
+  it('list each repository once a day, and check only the digest of non-version tags', async () => {
     const all = ['shop.test/web:1.0', 'shop.test/web:1.1', 'shop.test/web:latest', 'shop.test/web@sha256:1']
     const found = await look(...all)
     expect(found.map(({ image, tag, step, digest }) => [image, tag, step, digest])).toEqual([
@@ -118,12 +117,12 @@ describe('looking up', () => {
     expect(asked).toHaveLength(2)
   })
 
-  it('does not offer an old image with a high number as a new major version', async () => {
+  it('do not offer an old image with a high number as a new major version', async () => {
     const found = await look('shop.test/torrent:5.1.0', 'shop.test/torrent:6.0.0')
     expect(found.map(({ tag }) => tag)).toEqual(['6.0.0', null])
   })
 
-  it('says which registry wants a login, and asks again as soon as there is one', async () => {
+  it('report missing credentials, and retry as soon as they are added', async () => {
     const [refused] = await look('private.test/api:1.0')
     expect(refused).toMatchObject({ tag: null, error: { code: 'registry.refused' } })
     await look('private.test/api:1.0')
@@ -134,7 +133,7 @@ describe('looking up', () => {
   })
 })
 
-it('tries a registry again within minutes after a failure that may pass', async () => {
+it('retries a temporary registry failure after 10 minutes', async () => {
   let kept: Parameters<NewerTagBook['keep']>[0] | null = null
   let now = Date.parse('2026-01-01T06:00:00.000Z')
   let isOnline = false
@@ -161,14 +160,14 @@ it('tries a registry again within minutes after a failure that may pass', async 
   expect(await look()).toMatchObject({ tag: '1.1', error: null })
 })
 
-describe('a registry', () => {
+describe('the registry client', () => {
   interface Sent {
     readonly url: string
     readonly authorization: string | null
   }
   let sent: Sent[]
   afterEach(() => (sent = []))
-  /** Stands in for the network: nothing leaves the test. */
+  /** Fakes fetch, so no request leaves the test. */
   const answering = (answer: (url: URL, authorization: string | null) => Response) => {
     sent = []
     return registryReader(async (input, init) => {
@@ -185,7 +184,7 @@ describe('a registry', () => {
       headers: { 'www-authenticate': `Bearer realm="${realm}",service="reg"` },
     })
 
-  it('gives a token for the login, and its tags page by page', async () => {
+  it('exchanges credentials for a token and follows pagination', async () => {
     const reader = answering((url, authorization) => {
       if (url.hostname === 'auth.test') return Response.json({ token: 'T' })
       if (authorization !== 'Bearer T') return challenge('https://auth.test/token')
@@ -209,18 +208,18 @@ describe('a registry', () => {
       return Response.json({ tags: [`1.${page}`] }, { headers: page < pages ? { link } : {} })
     })
 
-  it('is read to the end of a long tag list with one token', async () => {
+  it('reads a long tag list with one token', async () => {
     expect((await paged(40).tags(of, null, never)).at(-1)).toBe('1.40')
     expect(sent.filter(({ url }) => url.includes('auth.test'))).toHaveLength(1)
   })
 
-  it('gives an error instead of a partial tag list', async () => {
+  it('throws instead of returning a partial tag list', async () => {
     await expect(paged(Infinity).tags(of, null, never)).rejects.toMatchObject({
       code: 'registry.unreachable',
     })
   })
 
-  it('gives the build date of a multi-platform image', async () => {
+  it('reads the build date of a multi-platform image', async () => {
     const documents: Record<string, unknown> = {
       'manifests/1.0': { manifests: [{ digest: 'sha256:a' }] },
       'manifests/sha256:a': { config: { digest: 'sha256:b' } },
@@ -232,7 +231,7 @@ describe('a registry', () => {
     expect(await reader.builtAt(of, '1.0', null, never)).toBe(Date.parse('2021-12-16T10:00:00.123Z'))
   })
 
-  it('gives a token for an identity token, which some registries have instead of a password', async () => {
+  it('authenticates with an identity token instead of a password', async () => {
     let form = ''
     const reader = registryReader(async (input, init) => {
       const url = new URL(input instanceof Request ? input.url : input)
@@ -249,7 +248,7 @@ describe('a registry', () => {
     expect(form).toMatch(/^POST service=reg&scope=.*&grant_type=refresh_token&refresh_token=I&/)
   })
 
-  it('never gets a login without HTTPS, nor is a node’s own address asked here', async () => {
+  it('never sends credentials over HTTP or contacts a loopback registry', async () => {
     const reader = answering(() => challenge('http://auth.test/token'))
     await expect(reader.tags(of, login, never)).rejects.toMatchObject({ code: 'registry.unreachable' })
     expect(sent.map(({ authorization }) => authorization)).toEqual([null])
@@ -259,10 +258,10 @@ describe('a registry', () => {
     expect(sent).toHaveLength(1)
   })
 
-  it('that refuses is told apart from one that does not answer', async () => {
+  it('distinguishes denied access from an unavailable registry', async () => {
     const refusing = answering(() => challenge('https://auth.test/token'))
     await expect(refusing.tags(of, null, never)).rejects.toMatchObject({
-      message: 'registry.test wants a login.',
+      message: 'registry.test requires credentials.',
     })
     const broken = answering(() => new Response('', { status: 503 }))
     await expect(broken.digest(of, '1.0', null, never)).rejects.toMatchObject({

@@ -1,4 +1,4 @@
-// Looks up newer versions and builds of images in their registries, each at most once a day, and keeps the answers.
+// Checks registries for newer versions and builds of images, and caches each result for a day.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { newerTag, type NewerTag } from '../../../shared/model/image.ts'
@@ -11,7 +11,7 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { looksLikeVersion, newestVersions } from '../../core/images/newestVersion.ts'
 import type { RegistryReader } from './registryReader.ts'
 
-/** With whether a login was known: one that is saved later is a reason to look again. */
+/** `hadLogin` lets a failed lookup be retried as soon as credentials are added. */
 const kept = newerTag.extend({
   hadLogin: z.boolean(),
   /** Missing in entries of earlier releases, whose `tag` was offered without a check of its build date. */
@@ -24,7 +24,7 @@ export interface NewerTagBook {
   keep(found: Kept): void
 }
 
-/** Errors of both: `store.failed`. */
+/** Both methods can throw `store.failed`. */
 export const newerTagBook = (database: DatabaseSync): NewerTagBook => ({
   of: (image) =>
     inStore('read the newer versions of images', () => {
@@ -32,7 +32,7 @@ export const newerTagBook = (database: DatabaseSync): NewerTagBook => ({
       return kept.safeParse(jsonOf(String(row?.['document'] ?? ''))).data ?? null
     }),
   keep: (found) =>
-    inStore('keep the newer versions of images', () => {
+    inStore('save the newer versions of images', () => {
       database
         .prepare('INSERT OR REPLACE INTO newer_tags (image, looked_up_at, document) VALUES (?, ?, ?)')
         .run(found.image, found.lookedUpAt, JSON.stringify(found))
@@ -47,15 +47,14 @@ export interface NewerTagParts {
 }
 
 const dayMs = 24 * 3_600_000
-/** A registry that could not be reached, or that wants fewer questions, may answer soon. */
+/** An outage or a rate limit may end soon, so these failures are retried sooner. */
 const restMs = 10 * 60_000
-/** So many registries are asked at once. */
 const together = 4
 /** An older version that is still maintained is often rebuilt after the newest one. */
 const MAX_BUILD_AGE_GAP_MS = 365 * dayMs
 const MAX_MAJOR_CHECKS = 3
 
-/** Yields what is known, at once and after each answer. Images without a tag are left out. */
+/** Yields cached results first, then again after each lookup. Skips images without a tag. */
 export async function* newerTags(
   { book, registry, login, now = Date.now }: NewerTagParts,
   images: readonly string[],
@@ -76,7 +75,7 @@ export async function* newerTags(
   }
   yield [...found.values()]
 
-  // The tags of one repository are read once, however many of its versions there are.
+  // Read each repository's tag list once, even if several of its versions are in use.
   const lists = new Map<string, Promise<string[]>>()
   const slots = new Slots(together)
   const lookUp = async ({ image, login: own }: (typeof waiting)[number]): Promise<void> => {
@@ -96,7 +95,7 @@ export async function* newerTags(
     try {
       const digest = await registry.digest(of, tag ?? '', own, signal)
       answer = { ...answer, digest }
-      // `latest` and the like can only be built anew.
+      // A tag such as `latest` can have a newer build, but not a newer version.
       if (looksLikeVersion(tag ?? '')) {
         const key = `${host}/${path}`
         const list = lists.get(key) ?? registry.tags(of, own, signal)

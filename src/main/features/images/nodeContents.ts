@@ -1,4 +1,4 @@
-// What one engine keeps on its disk: images, ended containers, build cache, networks of its own, volumes.
+// Reads a node's disk usage: images, stopped containers, build cache, local networks and volumes.
 import { z } from 'zod'
 import type { NodeSpace } from '../../../shared/model/image.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -23,12 +23,12 @@ export interface NodeContents {
   readonly imageBytes: number
   readonly containers: readonly EngineContainer[]
   readonly buildCache: NodeSpace['buildCache']
-  /** Of this node alone, without any container. */
+  /** Local networks that no container uses. */
   readonly networks: NodeSpace['networks']
   readonly volumes: NodeSpace['volumes']
-  /** All that the swarm remembers of this node, ended ones too. */
+  /** Includes finished tasks that are still in the swarm's history. */
   readonly tasks: readonly Task[]
-  /** When containers ended, by id, as far as the node says. */
+  /** Exit times by container ID, if known. */
   readonly endedAt: ReadonlyMap<string, string>
 }
 
@@ -62,9 +62,8 @@ const volumeRecord = z.object({
 })
 
 /**
- * GET /system/df, /containers/json, /networks and /volumes of the node, GET /tasks of the manager.
- * @param sized counts the sizes of volumes, file by file
- * @throws AppError as askJson
+ * Reads tasks from the manager, and everything else from the node itself.
+ * @param sized also measure volumes, which is slow because Docker scans every file
  */
 export async function nodeContents(
   node: { readonly engine: Engine; readonly id: string },
@@ -115,7 +114,7 @@ export async function nodeContents(
       )
       .map(({ Id, Name, Created }) => ({ id: Id, name: Name, createdAt: Created })),
     volumes: parseRecord(z.object({ Volumes: list(volumeRecord) }), volumes, 'the volumes')
-      // One that the swarm keeps belongs to no node.
+      // A cluster volume does not belong to any node.
       .Volumes.filter(({ Name, ClusterVolume }) => !mounted.has(Name) && !ClusterVolume)
       .map(({ Name }) => {
         const size = sizes.get(Name) ?? -1
@@ -125,12 +124,11 @@ export async function nodeContents(
   }
 }
 
-/** Counting what is asked for takes an engine a moment; milliseconds. */
 const countingMs = 30_000
 
 /**
- * Engine 20.10 counts volumes in any case, file by file. Where that takes too long, its images are listed without what they
- * share, and its build cache is left out.
+ * Docker 20.10 always measures volumes, even if they are not requested. If that times out, this falls back to the
+ * image list, without shared sizes or build cache.
  */
 async function spaceUsed(engine: Engine, sized: boolean, signal: AbortSignal): Promise<DiskUse> {
   if (sized) return diskUse(engine, ['image', 'build-cache', 'volume'], signal)
@@ -154,7 +152,7 @@ function readImage(raw: unknown): EngineImage {
     tags: RepoTags.filter(isNamed),
     digests: RepoDigests.filter(isNamed),
     sizeBytes: Math.max(0, Size),
-    // -1 where it was not counted.
+    // Docker reports -1 for a size that it did not calculate.
     ownBytes: Math.max(0, Size - Math.max(0, SharedSize)),
     createdAt: Created ? new Date(Created * 1000).toISOString() : null,
   }
@@ -162,7 +160,7 @@ function readImage(raw: unknown): EngineImage {
 
 const dayMs = 24 * 3_600_000
 
-/** As `docker builder prune --filter until=24h` tells them apart. */
+/** `idle` is what `docker builder prune --filter until=24h` would remove. */
 function cacheParts(raw: readonly unknown[], now: number): NodeSpace['buildCache'] {
   const records = raw.map((each) => parseRecord(cacheRecord, each, 'the build cache'))
   const isIdle = ({ Type, InUse, Shared, LastUsedAt, CreatedAt }: (typeof records)[number]): boolean =>
@@ -176,13 +174,13 @@ function cacheParts(raw: readonly unknown[], now: number): NodeSpace['buildCache
   })
   return {
     idle: sum(records.filter(isIdle)),
-    // What is shared lies in images and is counted there.
+    // Shared entries are already counted as part of images.
     recent: sum(records.filter((each) => !isIdle(each) && !each.Shared)),
   }
 }
 
 const stateRecord = z.object({ State: z.object({ FinishedAt: time }) })
-/** The list does not say when one ended; each is asked, the newest first, so that a forgotten heap does not take for ever. */
+/** Each exit time needs its own request, so only the newest containers are inspected. */
 const mostEnds = 300
 
 async function endsOf(
@@ -200,7 +198,7 @@ async function endsOf(
         const answer = await askJson(engine, { path: `/containers/${id}/json`, about: name }, signal)
         return [id, parseRecord(stateRecord, answer, name).State.FinishedAt] as const
       } catch (error) {
-        // Gone by now.
+        // The container was removed after it was listed.
         if (error instanceof AppError && error.code === 'engine.notFound') return [id, null] as const
         throw error
       } finally {

@@ -1,4 +1,4 @@
-// Nodes pull an image before a task needs it, so that the task starts at once there.
+// Pulls an image on nodes in advance, so that tasks can start immediately.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -12,7 +12,7 @@ import { pullImage } from '../../core/images/pullImage.ts'
 
 type Wish = ActionOf<'image.pull'>
 
-/** Errors: `engine.notFound` for a node that is not there. */
+/** Errors: `engine.notFound` for an unknown node. */
 export async function previewPull(
   state: ClusterState,
   { image, nodes }: Wish,
@@ -28,7 +28,9 @@ export async function previewPull(
       consequence(
         'busy',
         `${counted(length, 'node')} ${length === 1 ? 'pulls' : 'pull'} it from ${registry}.`,
-        hasLogin ? 'With the login that is known here.' : 'Without a login: none for it is known here.',
+        hasLogin
+          ? 'Uses your credentials for this registry.'
+          : 'No credentials were found for this registry.',
       ),
     ],
     confirm: 'Pull image',
@@ -38,7 +40,7 @@ export async function previewPull(
   }
 }
 
-/** Errors: `engine.notFound` for a node that is not there. */
+/** Errors: `engine.notFound` for an unknown node. */
 export async function pullOnNodes(
   state: ClusterState,
   wish: Wish,

@@ -1,4 +1,4 @@
-// The images of every node side by side, told again after each node that answers.
+// Streams the images of all nodes, with an update after each node responds.
 import { z } from 'zod'
 import { recordIn } from '../../../shared/apps/appRecord.ts'
 import type { ImagesReading } from '../../../shared/model/image.ts'
@@ -21,14 +21,13 @@ export interface ReadImagesParts {
   readonly tools: Pick<ActionTools, 'nodeHost' | 'imageUses'>
 }
 
-/** Disks are slow where they are full; sizes of volumes are counted file by file. Milliseconds. */
+/** These are generous because full disks are slow, and measuring volumes scans every file. */
 const patienceMs = 60_000
 const countingMs = 180_000
 
 /**
- * Yields at once and after each node; ends with the last.
- * @param only these nodes, by id; all where null
- * Errors: what keeps the manager from answering.
+ * Yields immediately, then after each node. Throws only if the manager cannot be read.
+ * @param only node IDs, or null for all nodes
  */
 export async function* readImages(
   parts: ReadImagesParts,
@@ -78,7 +77,7 @@ const hostnameIn =
   (id: string): string | undefined =>
     state.nodes.get(id)?.hostname
 
-/** A task that has not ended uses its image now. A node's ended containers know more than the swarm remembers. */
+/** An active task counts as a use now. Exited containers can show uses that the task history has dropped. */
 const usesIn = (
   { tasks, containers, endedAt }: NodeContents,
   nameOf: (serviceId: string) => string,

@@ -1,23 +1,23 @@
-// Asks a registry for the tags of a repository and what one stands for, over the registry's own HTTP API. The engine has no
-// such request; and a manifest that it fetches counts as a pull on Docker Hub, which limits those.
+// Reads tags and digests directly from a registry's HTTP API. The Engine API cannot list tags, and its manifest
+// requests count against Docker Hub's pull rate limit.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Login } from '../../core/images/credentials.ts'
 
 export interface Repository {
-  /** As in `docker.io` or `registry.example.com:5000`. */
+  /** For example, `docker.io` or `registry.example.com:5000`. */
   readonly registry: string
-  /** As in `library/nginx`. */
+  /** For example, `library/nginx`. */
   readonly path: string
 }
 
-/** Errors of all: `registry.refused`, `registry.unreachable`, `timeout`. None holds a password or token. */
+/** Errors: `registry.refused`, `registry.unreachable`, `timeout`. They never contain a password or token. */
 export interface RegistryReader {
   /** The whole list. Some registries list the oldest tags first, so a part of it would be misleading. */
   tags(of: Repository, login: Login | null, signal: AbortSignal): Promise<string[]>
-  /** Null where the registry does not say. */
+  /** Returns null if the registry does not report a digest. */
   digest(of: Repository, tag: string, login: Login | null, signal: AbortSignal): Promise<string | null>
-  /** When the image was built, in milliseconds; null if it does not say. Counts as a pull on Docker Hub. */
+  /** The build time in epoch milliseconds, or null if unknown. Counts as a pull on Docker Hub. */
   builtAt(of: Repository, tag: string, login: Login | null, signal: AbortSignal): Promise<number | null>
 }
 
@@ -35,7 +35,7 @@ const manifests = [
   'application/vnd.docker.distribution.manifest.v2+json',
 ].join(', ')
 
-/** Only HTTPS: a login never travels in the clear. @param fetching for tests */
+/** Uses only HTTPS, so that credentials are never sent in plain text. */
 export function registryReader(fetching: typeof fetch = fetch): RegistryReader {
   /** Returns a function that sends requests for one repository, and reuses its token until the registry refuses it. */
   const openSession = ({ registry, path }: Repository, login: Login | null, signal: AbortSignal) => {
@@ -61,13 +61,13 @@ export function registryReader(fetching: typeof fetch = fetch): RegistryReader {
         if (answer.ok) return answer
         if ([401, 403].includes(answer.status) || (answer.status === 404 && login === null))
           throw refused(registry, login)
-        throw new AppError('registry.unreachable', `${registry} answers with HTTP status ${answer.status}.`)
+        throw new AppError('registry.unreachable', `${registry} responded with HTTP status ${answer.status}.`)
       } catch (error) {
         signal.throwIfAborted()
         if (error instanceof AppError) throw error
         if (limit.aborted)
-          throw new AppError('timeout', `${registry} did not answer within ${patienceMs / 1000} s.`)
-        throw new AppError('registry.unreachable', `${registry} cannot be reached from this machine.`, {
+          throw new AppError('timeout', `${registry} did not respond within ${patienceMs / 1000} s.`)
+        throw new AppError('registry.unreachable', `${registry} cannot be reached from this computer.`, {
           cause: error,
         })
       }
@@ -84,7 +84,7 @@ export function registryReader(fetching: typeof fetch = fetch): RegistryReader {
         const next = /<([^>]+)>;\s*rel="?next"?/.exec(answer.headers.get('link') ?? '')?.[1]
         if (next === undefined) return found
         const following = new URL(next, url)
-        // A page elsewhere would get the login, too.
+        // Never follow a link to another origin, which would receive the credentials.
         if (following.origin !== url.origin || following.href === url.href) break
         url = following
       }
@@ -120,12 +120,12 @@ function addressOf({ registry, path }: Repository): string {
   if (/^(?:localhost|127\.[\d.]+|\[::1\])(?::\d+)?$/.test(host))
     throw new AppError(
       'registry.unreachable',
-      `${registry} is an address that only the nodes themselves reach.`,
+      `${registry} is a loopback address that only the nodes can reach.`,
     )
   return `https://${host}/v2/${path}`
 }
 
-/** The answer to a challenge: a token of the server that the registry names, or the login itself. */
+/** Returns the Authorization header for a challenge: a bearer token or Basic credentials. */
 async function authorization(
   challenge: string,
   path: string,
@@ -141,7 +141,7 @@ async function authorization(
     [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, key = '', value = '']) => [key, value]),
   )
   const url = new URL(said.get('realm') ?? '')
-  if (url.protocol !== 'https:') throw new Error('the registry names a token server without HTTPS')
+  if (url.protocol !== 'https:') throw new Error('the registry’s token server does not use HTTPS')
   const service = said.get('service')
   const asked = new URLSearchParams({
     ...(service === undefined ? {} : { service }),
@@ -167,7 +167,7 @@ async function authorization(
 
 const refused = (registry: string, login: Login | null): AppError =>
   login === null
-    ? new AppError('registry.refused', `${registry} wants a login.`, {
-        hint: 'Save one in Settings ▸ Registries.',
+    ? new AppError('registry.refused', `${registry} requires credentials.`, {
+        hint: 'Add them in Settings ▸ Registries.',
       })
-    : new AppError('registry.refused', `${registry} refuses the login that is known here.`)
+    : new AppError('registry.refused', `${registry} rejected your credentials.`)

@@ -1,4 +1,4 @@
-// Chosen images go from every node where nothing needs them.
+// Removes the selected images from every node that does not need them.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import {
   planNodes,
@@ -16,7 +16,7 @@ import { cleaning, lastReading, type CleaningParts } from './cleanNodes.ts'
 
 type Wish = ActionOf<'image.remove'>
 
-/** The user has chosen them: neither their age nor that nobody can pull them again keeps them. */
+/** The user selected these images, so remove them even if they are recent or cannot be pulled again. */
 const chosen = {
   ...usualSpaceWish,
   uncertain: true,
@@ -28,7 +28,7 @@ const chosen = {
 const rowsOf = ({ images }: ImagesReading, wish: Wish): Image[] =>
   images.filter((image) => wish.images.some(({ id }) => id === image.id))
 
-/** Of the chosen images alone, with the ended containers that hold them. */
+/** Limits each plan to the selected images and the stopped containers that use them. */
 function plansOf(reading: ImagesReading, wish: Wish): SpacePlan[] {
   const places = rowsOf(reading, wish).flatMap(({ on }) => on)
   return planNodes(reading, chosen, Date.now()).map((plan) => {
@@ -66,11 +66,11 @@ export async function previewRemoval(
     intro: '',
     consequences: [
       going.length === 0
-        ? consequence('idle', 'Nothing can go.', '')
+        ? consequence('idle', 'Nothing can be removed.', '')
         : consequence(
             'ok',
-            `${preciseBytes(plans.reduce((sum, { bytes }) => sum + bytes, 0))} are freed on ${hostnames(going)}.`,
-            'An image that is needed again is pulled again.',
+            `${preciseBytes(plans.reduce((sum, { bytes }) => sum + bytes, 0))} will be freed on ${hostnames(going)}.`,
+            'Removed images are pulled again when needed.',
           ),
       ...staying(plans),
       ...(lost.length === 0
@@ -87,23 +87,23 @@ export async function previewRemoval(
         : [
             consequence(
               'warn',
-              `${counted(ended.length, 'ended container')} of tasks go along.`,
-              'With their logs.',
+              `Also removes ${counted(ended.length, 'stopped task container')}.`,
+              'Their logs will be lost.',
             ),
           ]),
       ...reading.nodes.flatMap(({ hostname, error }) =>
-        error === null ? [] : [consequence('warn', `${hostname} is left out.`, error.message)],
+        error === null ? [] : [consequence('warn', `${hostname} is skipped.`, error.message)],
       ),
     ],
     commands: spaceCommands(plans),
     confirm: `Remove ${what}`,
     destructive: true,
     typedName: lost.length === 0 ? null : what,
-    note: 'Each node is checked again just before.',
+    note: 'Each node is checked again just before removal.',
   }
 }
 
-/** One line for each image and reason, however many nodes it stays on. */
+/** One line per image and reason, listing all of its nodes. */
 function staying(plans: readonly SpacePlan[]): Consequence[] {
   const all = plans.flatMap(({ hostname, stays }) => stays.map(({ name, why }) => ({ name, why, hostname })))
   return [...Map.groupBy(all, ({ name, why }) => `${name} ${why}`).values()].flatMap((some) => {
@@ -114,7 +114,6 @@ function staying(plans: readonly SpacePlan[]): Consequence[] {
   })
 }
 
-/** Only on the nodes that have them. */
 export async function removeImages(parts: CleaningParts, wish: Wish): Promise<Accepted> {
   const name = wish.images.length === 1 ? (wish.images[0]?.name ?? '') : counted(wish.images.length, 'image')
   const nodes = [...parts.state.nodes.values()].filter(({ state }) => state === 'ready')

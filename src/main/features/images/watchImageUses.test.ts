@@ -1,9 +1,8 @@
-// Which images count as used while nobody looks.
 import { expect, it, vi } from 'vitest'
 import { sampleInfo, sampleService, sampleState } from '../../../testing/state/samples.ts'
 import { watchImageUses } from './watchImageUses.ts'
 
-it('notes the images of running services whose tasks were not read', () => {
+it('records the images of running services even if their tasks were not loaded', () => {
   vi.useFakeTimers()
   const services = [
     sampleService({ name: 'web', image: 'web:1', running: 2 }),

@@ -1,4 +1,4 @@
-// Notes now and then which images the tasks of the open clusters use: how old an image's last use is, Swarm does not keep.
+// Periodically records which images are in use, because Swarm does not track when an image was last used.
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
@@ -7,7 +7,7 @@ import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 
 const everyMs = 10 * 60_000
 
-/** @returns how to stop */
+/** Returns a function that stops watching. */
 export function watchImageUses(parts: {
   readonly clusters: Pick<Clusters, 'picture'> & { all(): readonly { readonly id: string }[] }
   readonly uses: Pick<ImageUses, 'see'>
@@ -30,7 +30,7 @@ export function watchImageUses(parts: {
       try {
         parts.uses.see(picture.info.swarmId, latestUses(uses))
       } catch (error) {
-        parts.log('warn', 'The use of images could not be noted', { error: String(error) })
+        parts.log('warn', 'Could not save a cluster’s image usage', { error: String(error) })
       }
     }
   }

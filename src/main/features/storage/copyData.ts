@@ -1,4 +1,4 @@
-// Copies what is in one volume into another on the same node, by a container that lives for just that.
+// Copies one volume into another on the same node, using a temporary container.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -9,13 +9,13 @@ import type { Glimpse } from '../../core/actions/steps.ts'
 import { copyCommand, copyFailure, type CopyMode } from './copyScript.ts'
 import type { VolumeWish } from './volumeVerbs.ts'
 
-/** On the containers that copy; one that a killed program left is known by it. */
+/** Identifies copy containers that were left behind by a crash. */
 export const copyLabel = 'swarmdeck.volume-copy'
 
 /**
- * POST /containers/create, start; looks until it has ended, over a link that is cut too; removes it whatever happens. Pulls the
- * image where the node lacks it. Errors: `image.unresolved`, `volume.mountFailed`, `input.invalid` where the copy would write over what is there,
- * `host.commandFailed` with what cp said, the signal's reason.
+ * Pulls the image if needed, waits for the container even across reconnects, and always removes it.
+ * Errors: `image.unresolved`, `volume.mountFailed`, `input.invalid` if data would be overwritten,
+ * `host.commandFailed` with cp's output, or the signal's abort reason.
  */
 export async function* copyData(
   host: Host,

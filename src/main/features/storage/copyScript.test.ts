@@ -1,4 +1,4 @@
-// The script runs for real, in the shells of this machine, as it runs in a container.
+// Runs the real script in the locally installed shells.
 import { execFile, spawnSync } from 'node:child_process'
 import {
   chmodSync,
@@ -21,14 +21,14 @@ import { copyCommand, copyFailure, type CopyMode } from './copyScript.ts'
 
 const shells = [
   { name: 'sh', words: ['sh'] },
-  // As most small images have it, with its own cp and ls.
+  // Most small images use BusyBox, which has its own cp and ls.
   { name: 'busybox', words: ['busybox', 'sh'] },
 ].filter(({ words: [program = '', ...rest] }) => spawnSync(program, [...rest, '-c', 'true']).status === 0)
 
-/** Only root gives files away, and can do without that right. */
+/** These tests need root, both to chown files and to drop that capability. */
 const mayChown = process.getuid?.() === 0 && spawnSync('setpriv', ['true']).status === 0
 
-describe.each(shells)('the copy of a volume, in $name', ({ words: [program = '', ...rest] }) => {
+describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...rest] }) => {
   let folder = ''
   let from = ''
   let to = ''
@@ -56,7 +56,7 @@ describe.each(shells)('the copy of a volume, in $name', ({ words: [program = '',
     })
   }
 
-  it('brings everything along, hidden files too, and leaves nothing else', async () => {
+  it('copies everything, including hidden files, and leaves no probe behind', async () => {
     writeFileSync(join(from, '.hidden'), '')
     mkdirSync(join(from, 'deep', 'er'), { recursive: true })
     symlinkSync('/nowhere', join(from, 'link'))
@@ -66,14 +66,14 @@ describe.each(shells)('the copy of a volume, in $name', ({ words: [program = '',
     expect(existsSync(join(to, 'deep', 'er'))).toBe(true)
   })
 
-  it('goes beside what others keep on the same share', async () => {
+  it('copies alongside existing files on the share', async () => {
     mkdirSync(join(to, 'site'))
     for (const each of [from, to]) mkdirSync(join(each, 'lost+found'))
     expect(await copy()).toBeNull()
     expect(readdirSync(to).sort()).toEqual(['data.db', 'lost+found', 'site'])
   })
 
-  it('leaves the owner and mode of a folder that already holds files', async () => {
+  it('keeps the owner and mode of a non-empty target folder', async () => {
     writeFileSync(join(to, 'colleague.txt'), '')
     writeFileSync(join(from, '-dash\nand a newline'), 'odd')
     if (mayChown) chownSync(to, 1026, 100)
@@ -117,69 +117,63 @@ describe.each(shells)('the copy of a volume, in $name', ({ words: [program = '',
     expect(readdirSync(to)).toEqual([])
   })
 
-  it('is refused where both are the same place under two names, and every file stays as it was', async () => {
+  it('refuses to copy a folder onto itself, and leaves its files intact', async () => {
     rmSync(to, { recursive: true })
     symlinkSync(from, to)
     expect(await copy()).toMatchObject({
       code: 'input.invalid',
       field: 'copy',
-      message: 'Nothing was copied: data and data-2 lie in the same place, or data-2 within data.',
+      message: 'Nothing was copied: data and data-2 point to the same location, or data-2 is inside data.',
     })
     expect(readdirSync(from)).toEqual(['data.db'])
     expect(readFileSync(join(from, 'data.db'), 'utf8')).toBe('precious')
   })
 
-  it.each(['web', 'web/site'])(
-    'is refused where the new one is the folder %s of the old one',
-    async (inner) => {
-      mkdirSync(join(from, inner), { recursive: true })
-      rmSync(to, { recursive: true })
-      symlinkSync(join(from, inner), to)
-      expect(await copy()).toMatchObject({ field: 'copy' })
-      expect(readdirSync(join(from, inner))).toEqual([])
-    },
-  )
-
-  it.each(['data.db', '.env', 'two words'])(
-    'writes over nothing: it names %s, which is there',
-    async (name) => {
-      writeFileSync(join(from, name), 'of the volume')
-      writeFileSync(join(to, name), 'of others')
-      expect(await copy()).toMatchObject({
-        code: 'input.invalid',
-        message: `Nothing was copied: where data-2 lies there is ${name} already, and the copy would write over it.`,
-        hint: expect.stringContaining('Choose an empty folder for data-2.'),
-      })
-      expect(readdirSync(to)).toEqual([name])
-      expect(readFileSync(join(to, name), 'utf8')).toBe('of others')
-    },
-  )
-
-  it('does not follow a link that others keep there under the same name', async () => {
-    symlinkSync('/nowhere', join(to, 'data.db'))
-    expect(await copy()).toMatchObject({ message: expect.stringContaining('there is data.db already') })
+  it.each(['web', 'web/site'])('refuses to copy into the source’s subfolder %s', async (inner) => {
+    mkdirSync(join(from, inner), { recursive: true })
+    rmSync(to, { recursive: true })
+    symlinkSync(join(from, inner), to)
+    expect(await copy()).toMatchObject({ field: 'copy' })
+    expect(readdirSync(join(from, inner))).toEqual([])
   })
 
-  describe.skipIf(!mayChown)('to where no file can be given to another user, as with root_squash', () => {
+  it.each(['data.db', '.env', 'two words'])('refuses to overwrite %s', async (name) => {
+    writeFileSync(join(from, name), 'of the volume')
+    writeFileSync(join(to, name), 'of others')
+    expect(await copy()).toMatchObject({
+      code: 'input.invalid',
+      message: `Nothing was copied: data-2 already contains ${name}, which would be overwritten.`,
+      hint: expect.stringContaining('Choose an empty folder for data-2.'),
+    })
+    expect(readdirSync(to)).toEqual([name])
+    expect(readFileSync(join(to, name), 'utf8')).toBe('of others')
+  })
+
+  it('does not follow an existing symbolic link with the same name', async () => {
+    symlinkSync('/nowhere', join(to, 'data.db'))
+    expect(await copy()).toMatchObject({ message: expect.stringContaining('already contains data.db') })
+  })
+
+  describe.skipIf(!mayChown)('if the target forbids chown, as with root_squash', () => {
     const squashed = ['setpriv', '--bounding-set', '-chown', '--inh-caps', '-chown']
 
-    it('is refused before anything is copied where owners would be lost', async () => {
+    it('fails before copying if ownership would be lost', async () => {
       chownSync(join(from, 'data.db'), 999, 998)
       expect(await copy(...squashed)).toMatchObject({
         code: 'input.invalid',
         message:
-          'Nothing was copied: data holds files of user 999, group 998, and where data-2 lies they cannot be given to them.',
-        hint: expect.stringMatching(/no_root_squash.*uid=999,gid=998.*by hand/),
+          'Nothing was copied: data has files owned by user 999, group 998, and data-2 cannot preserve that ownership.',
+        hint: expect.stringMatching(/no_root_squash.*uid=999,gid=998.*manually/),
       })
       expect(readdirSync(to)).toEqual([])
     })
 
-    it('goes on where all files are root’s', async () => {
+    it('succeeds if root owns all files', async () => {
       expect(await copy(...squashed)).toBeNull()
       expect(readdirSync(to)).toEqual(['data.db'])
     })
 
-    it('goes on where everything there belongs to their owner anyway', async () => {
+    it('succeeds if the target’s default owner already matches', async () => {
       for (const each of [from, join(from, 'data.db'), to]) chownSync(each, 999, 998)
       const asOwner = ['setpriv', '--reuid', '999', '--regid', '998', '--clear-groups']
       chownSync(folder, 999, 998)
@@ -188,13 +182,13 @@ describe.each(shells)('the copy of a volume, in $name', ({ words: [program = '',
     })
   })
 
-  it.skipIf(!mayChown)('keeps the owners where it may', async () => {
+  it.skipIf(!mayChown)('preserves ownership', async () => {
     chownSync(join(from, 'data.db'), 999, 998)
     expect(await copy()).toBeNull()
     expect(statSync(join(to, 'data.db'))).toMatchObject({ uid: 999, gid: 998 })
   })
 
-  it('says in the system’s words why nothing can be written', async () => {
+  it('reports the system error if the target is not writable', async () => {
     rmSync(to, { recursive: true })
     expect(await copy()).toMatchObject({
       code: 'host.commandFailed',

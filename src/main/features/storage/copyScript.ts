@@ -1,7 +1,7 @@
-// What runs in the container that copies a volume: it checks that nothing is overwritten, copies, and compares. Pure.
+// The shell script that copies a volume. It checks that nothing would be overwritten, copies, and verifies.
 import { AppError } from '../../../shared/errors.ts'
 
-/** Exit statuses of the script, apart from those of cp and of shells. */
+/** Chosen so that they do not collide with the exit codes of cp or the shell. */
 const statuses = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
 
 /** `check` only tests that the copy can work. `copy` does not verify, because the source is still being written to. */
@@ -10,16 +10,16 @@ export type CopyMode = 'check' | 'copy' | 'verify'
 /** Takes the old volume’s folder, the new one’s, a unique file name, and the mode. */
 const script = [
   'from=$1 to=$2 probe=$3 mode=$4',
-  // One export under two names of its server, or mounted with other options, looks like two file systems: cp would empty
-  // each file before it reads it. What is made in the new one and shows in the old one tells. It is looked for two folders
-  // down, too: a copy into its own folder would go on until the share is full.
+  // The same export looks like two file systems if it is mounted by another server name or with other options, and
+  // cp would then truncate each file before reading it. To detect this, write a probe file to the target and look
+  // for it in the source. Also look two levels down, because copying into a subfolder would fill the share.
   'echo "Swarmdeck looks where this shows" >"$to/$probe" || exit 1',
   'shows=',
   'for each in "$from/$probe" "$from"/*/"$probe" "$from"/*/*/"$probe"; do',
   '  [ ! -e "$each" ] || shows=yes',
   'done',
-  // Where a share lets nobody give files away (root_squash) or has one owner for all (CIFS), busybox’ cp only warns and ends
-  // well. So it is tried with the first file that is neither root’s nor of whom everything new there belongs to.
+  // If a share forbids chown (root_squash) or has a single owner (CIFS), BusyBox cp only warns and exits with 0.
+  // So test chown with the first source owner that is neither root nor the target's default owner.
   'owner() { set -- $(ls -dln "$1"); echo "$3:$4"; }',
   'made=$(owner "$to/$probe") lost=',
   'other=$(find "$from" ! -user 0 ! "(" -user "${made%:*}" -group "${made#*:}" ")" | head -n 1)',
@@ -33,9 +33,9 @@ const script = [
   'for each in "$from"/* "$from"/.[!.]* "$from"/..?*; do',
   '  name=${each##*/}',
   '  [ -e "$to/$name" ] || [ -L "$to/$name" ] || continue',
-  // A pattern that nothing fits stands for itself.
+  // An unmatched glob expands to itself.
   '  [ -e "$each" ] || [ -L "$each" ] || continue',
-  // Many file systems have one of their own, usually empty.
+  // Many file systems have their own lost+found, which is not a conflict if the source's is empty.
   '  [ "$name" != lost+found ] || [ -n "$(ls -A "$each")" ] || continue',
   '  echo "taken $name"',
   `  exit ${statuses.taken}`,
@@ -53,7 +53,7 @@ const script = [
   `find . "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${statuses.differs}`,
 ].join('\n')
 
-/** For `Cmd`. @param probe as a file’s name; unique, because others may use the same share */
+/** Returns the container's `Cmd`. @param probe a unique file name, because others may use the same share */
 export const copyCommand = (from: string, to: string, probe: string, mode: CopyMode): string[] => [
   'sh',
   '-c',
@@ -65,7 +65,7 @@ export const copyCommand = (from: string, to: string, probe: string, mode: CopyM
   mode,
 ]
 
-/** Why it ended with `status`. @param said its last lines, joined by `; ` */
+/** @param output the script's last lines, joined by `; ` */
 export function copyFailure(
   status: number,
   said: string,
@@ -74,21 +74,21 @@ export function copyFailure(
   if (status === statuses.samePlace) {
     return new AppError(
       'input.invalid',
-      `Nothing was copied: ${from} and ${to} lie in the same place, or ${to} within ${from}.`,
+      `Nothing was copied: ${from} and ${to} point to the same location, or ${to} is inside ${from}.`,
       {
         field: 'copy',
-        hint: `Migrate without the copy if ${to} shows the right files already, or choose another share or folder for it.`,
+        hint: `If ${to} already has the right files, migrate without copying. Otherwise, choose another share or folder.`,
       },
     )
   }
   if (status === statuses.taken) {
-    const name = /(?:^|; )taken (.+)$/.exec(said)?.[1] ?? 'something of the same name'
+    const name = /(?:^|; )taken (.+)$/.exec(said)?.[1] ?? 'a file with the same name'
     return new AppError(
       'input.invalid',
-      `Nothing was copied: where ${to} lies there is ${name} already, and the copy would write over it.`,
+      `Nothing was copied: ${to} already contains ${name}, which would be overwritten.`,
       {
         field: 'options',
-        hint: `Choose an empty folder for ${to}. Or move ${name} away there, or remove it if a copy that was cut off left it.`,
+        hint: `Choose an empty folder for ${to}. You can also move ${name} out of the way, or delete it if an interrupted copy left it behind.`,
       },
     )
   }
@@ -96,10 +96,10 @@ export function copyFailure(
     const [, user = '?', group = '?'] = /(?:^|; )owner ([0-9]+):([0-9]+)/.exec(said) ?? []
     return new AppError(
       'input.invalid',
-      `Nothing was copied: ${from} holds files of user ${user}, group ${group}, and where ${to} lies they cannot be given to them.`,
+      `Nothing was copied: ${from} has files owned by user ${user}, group ${group}, and ${to} cannot preserve that ownership.`,
       {
         field: 'options',
-        hint: `Let an NFS server export it with no_root_squash during the copy; for CIFS add uid=${user},gid=${group} to the options. Or copy by hand, then migrate without the copy.`,
+        hint: `For NFS, export the share with no_root_squash during the copy. For CIFS, add uid=${user},gid=${group} to the options. Or copy the files manually, then migrate without copying.`,
       },
     )
   }
@@ -109,6 +109,6 @@ export function copyFailure(
     })
   }
   return new AppError('host.commandFailed', `Copying ${from} failed: ${said || `status ${status}`}.`, {
-    hint: 'Read what it says; the old volume is as it was. On a share, remove what was copied by then before you try again.',
+    hint: 'The old volume is unchanged. Fix the error and try again. On a share, remove any copied files first.',
   })
 }

@@ -1,4 +1,4 @@
-// A volume on chosen nodes, each over its link.
+// Creates a volume on each selected node.
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -14,7 +14,7 @@ import { createVolume, isSameVolume, volumeOn } from './volumeVerbs.ts'
 
 export type CreateVolumeAction = ActionOf<'volume.create'>
 
-/** Errors: `engine.notFound` for a node that is not there, `input.invalid` for a password that is not kept. */
+/** Errors: `engine.notFound` for an unknown node, `input.invalid` if a required password is not stored. */
 export async function createVolumes(
   action: CreateVolumeAction,
   tools: ActionTools,
@@ -30,7 +30,7 @@ export async function createVolumes(
       const made = await createVolume(await host.engine(until), wish, until)
       return made
         ? ({ state: 'done', detail: 'Created' } as const)
-        : ({ state: 'skipped', detail: 'It is there already, with the same options' } as const)
+        : ({ state: 'skipped', detail: 'Already exists with the same options' } as const)
     },
   }))
   return {
@@ -75,14 +75,14 @@ export async function previewCreate(
     intro:
       kind === 'nfs' || kind === 'cifs'
         ? `Each node mounts ${address ?? 'the share'} when a container first uses the volume; nothing is mounted now.`
-        : 'Each node has its own: what one writes, the others do not see.',
+        : 'Each node gets a separate volume. Data is not shared between nodes.',
     consequences: [
       ...(free.length === 0
         ? []
         : [
             consequence(
               'ok',
-              `${counted(free.length, 'node')} ${free.length === 1 ? 'gets' : 'get'} it.`,
+              `${counted(free.length, 'node')} ${free.length === 1 ? 'gets' : 'get'} the volume.`,
               listed(free, 6),
             ),
           ]),
@@ -99,8 +99,8 @@ export async function previewCreate(
         : [
             consequence(
               'bad',
-              `${listed(other, 4)} ${other.length === 1 ? 'has' : 'have'} one of this name with other options.`,
-              'There it is refused; the others go on.',
+              `${listed(other, 4)} ${other.length === 1 ? 'has' : 'have'} a volume with this name but different options.`,
+              'Creating it fails there. Other nodes are not affected.',
             ),
           ]),
       ...found.flatMap((each) =>
@@ -111,6 +111,6 @@ export async function previewCreate(
     confirm: `Create ${name}`,
     destructive: false,
     typedName: null,
-    note: 'Can be undone by removing it.',
+    note: 'You can undo this by removing the volume.',
   }
 }

@@ -1,4 +1,3 @@
-// Which node's word counts when a server is asked for its exports.
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
@@ -12,7 +11,7 @@ const told: Partial<ShellResult> = { stdout: '/srv/nfs  *\n/srv/web 10.0.0.0/24,
 const cutOff: Partial<ShellResult> = { code: 1, stderr: 'clnt_create: RPC: Unable to receive\n' }
 const without: Partial<ShellResult> = { code: 127 }
 
-/** @param answers what showmount says on node1, node2 and so on; an error is that of the way there */
+/** @param results showmount's result on each node, or an error if the node is unreachable */
 function browse(...answers: ReadonlyArray<Partial<ShellResult> | AppError>) {
   const nodes = answers.map((_, index) => nodeOf(`node${index + 1}`))
   const nodeHost = async (id: string) => {
@@ -24,7 +23,7 @@ function browse(...answers: ReadonlyArray<Partial<ShellResult> | AppError>) {
   return exportList({ nodeHost }, state, '10.0.0.5', signal)
 }
 
-it('a node that the server does not let in leaves the question to the next', async () => {
+it('tries the next node if the server blocks one', async () => {
   expect(await browse(without, new AppError('nodeLink.none', 'No way.'), cutOff, told)).toEqual({
     hostname: 'node4',
     exports: [
@@ -34,14 +33,14 @@ it('a node that the server does not let in leaves the question to the next', asy
   })
 })
 
-it('where the server tells no node, the first one’s reason is given, before that of a missing way', async () => {
+it('prefers the first server error over a node connection error', async () => {
   const all = [new AppError('nodeLink.none', 'No way.'), cutOff, { code: 124 }, without]
   await expect(browse(...all)).rejects.toMatchObject({
     code: 'volume.mountFailed',
-    message: '10.0.0.5 tells node2 no exports: clnt_create: RPC: Unable to receive.',
+    message: 'node2 could not list the exports of 10.0.0.5: clnt_create: RPC: Unable to receive.',
   })
 })
 
-it('where no node has showmount, that is said', async () => {
+it('reports that no node has showmount', async () => {
   await expect(browse(without, without)).rejects.toMatchObject({ code: 'host.commandFailed' })
 })

@@ -1,4 +1,4 @@
-// What an NFS server exports, asked with showmount on a node that has it: nothing is installed for it.
+// Lists an NFS server's exports by running showmount on a node that already has it installed.
 import { AppError } from '../../../shared/errors.ts'
 import type { ExportList } from '../../../shared/model/share.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
@@ -6,14 +6,13 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 
-/** For each node. They are asked one after the other; not more than so many. */
 const patienceMs = 10_000
 const mostNodes = 6
 const missing = 127
 
 /**
- * `showmount -e SERVER` (mountd, NFS version 3) on one ready node after the other until the server tells it: a firewall may let
- * in some of them only. Errors: `volume.mountFailed` where it tells none, `host.commandFailed` where no node has showmount.
+ * Runs `showmount -e` (NFS version 3) on one ready node after another, because a firewall may allow only some.
+ * Errors: `volume.mountFailed` if the server responds to no node, `host.commandFailed` if no node has showmount.
  */
 export async function exportList(
   tools: Pick<ActionTools, 'nodeHost'>,
@@ -34,26 +33,30 @@ export async function exportList(
       )
       if (code === missing) continue
       if (code === 0) return { hostname, exports: readExports(stdout) }
-      const said = stderr.trim() || (code === 124 ? 'it did not answer within 5 s' : `status ${code}`)
-      refused ??= new AppError('volume.mountFailed', `${server} tells ${hostname} no exports: ${said}.`, {
-        hint: 'A server that speaks version 4 only does not tell them: type the path. Else check the address and the firewall.',
-        details: { said },
-      })
+      const said = stderr.trim() || (code === 124 ? 'no response within 5 s' : `status ${code}`)
+      refused ??= new AppError(
+        'volume.mountFailed',
+        `${hostname} could not list the exports of ${server}: ${said}.`,
+        {
+          hint: 'A server that supports only NFS 4 does not list its exports, so enter the path manually. Otherwise, check the address and the firewall.',
+          details: { said },
+        },
+      )
     } catch (error) {
       signal.throwIfAborted()
       unreached ??= limit.aborted
-        ? new AppError('timeout', `${hostname} did not answer in time.`, { cause: error })
+        ? new AppError('timeout', `${hostname} did not respond in time.`, { cause: error })
         : toAppError(error, hostname)
     }
   }
   if (refused !== null) throw refused
   if (unreached !== null && unreached.code !== 'host.noShell') throw unreached
-  throw new AppError('host.commandFailed', 'No node that can be reached has showmount.', {
-    hint: 'Type the path, or install nfs-common (nfs-utils) on one of the nodes.',
+  throw new AppError('host.commandFailed', 'No reachable node has showmount installed.', {
+    hint: 'Enter the path manually, or install nfs-common (nfs-utils) on one of the nodes.',
   })
 }
 
-/** Lines of `/srv/nfs  *` or `/srv/web 10.0.0.0/24,10.1.0.0/24`. */
+/** Parses lines such as `/srv/nfs  *` or `/srv/web 10.0.0.0/24,10.1.0.0/24`. */
 export const readExports = (said: string): ExportList['exports'] =>
   said.split('\n').flatMap((line) => {
     const [, path, clients = ''] = /^(\/.*?)\s+(\S+)\s*$/.exec(line.trim()) ?? []

@@ -1,4 +1,4 @@
-// A new volume with files in it, before a service mounts it: what lay beside a Compose file goes to the node that needs it.
+// Creates a volume on a node and copies a stack's files into it before any service mounts it.
 import { Readable } from 'node:stream'
 import type { StackFile } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,20 +12,19 @@ import { createVolume, type VolumeWish } from './volumeVerbs.ts'
 
 export interface VolumeFilling {
   readonly volume: VolumeWish
-  /** Of the service that mounts it at `target`: as on its first start, the volume begins with what the image has there. */
+  /** The service's image. As on a first start, Docker initializes the volume with its content at `target`. */
   readonly image: string
   readonly target: string
-  /** Whom the files belong to. */
   readonly owner: { readonly uid: number; readonly gid: number }
-  /** Their paths are those in the volume. */
+  /** Paths are relative to the volume. */
   readonly files: readonly StackFile[]
 }
 
 const removingMs = 20_000
 
 /**
- * POST /volumes/create, POST /containers/create, PUT /containers/{id}/archive; the container never starts. Pulls the image where
- * the node lacks it. Done again, it writes the same files. Errors: `image.unresolved`, `object.name`, those of the engine.
+ * Uploads the files through a container that is never started, and pulls its image if needed. Safe to retry.
+ * Errors: `image.unresolved`, `object.name`, or any Docker error.
  */
 export async function fillVolume(
   engine: Engine,
@@ -53,7 +52,7 @@ export async function fillVolume(
     throw toAppError(error, about)
   } finally {
     await dropContainer(engine, id, AbortSignal.timeout(removingMs)).catch(() => {
-      // It holds the volume then, and removing that names it.
+      // The leftover container is reported if someone later tries to remove the volume.
     })
   }
 }

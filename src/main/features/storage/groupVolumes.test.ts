@@ -46,8 +46,8 @@ const mounting = (name: string, source: string, options: Record<string, string> 
 })
 const state = emptyClusterState({ state: 'idle' })
 
-describe('volumes of all nodes', () => {
-  it('are one by name, with the options that differ', () => {
+describe('groupVolumes', () => {
+  it('merges volumes by name and lists differing options', () => {
     const [data] = groupVolumes(
       [
         volume('data', 'b', { type: 'nfs', o: 'addr=1,hard' }),
@@ -60,20 +60,20 @@ describe('volumes of all nodes', () => {
     expect(data?.on.map(({ hostname }) => hostname)).toEqual(['a', 'b'])
   })
 
-  it('are listed once where the swarm keeps them, as every manager names those', () => {
+  it('lists a cluster volume once, although every manager reports it', () => {
     const shared = (node: string) => ({ ...volume('data', node), driver: 'csi', clusterId: 'c1' })
     const [data] = groupVolumes([shared('a'), shared('b'), shared('c')], new Map(), state)
     expect(data?.on.map(({ hostname }) => hostname)).toEqual(['a'])
   })
 
-  it('show what a service mounts before any node has made it', () => {
+  it('includes a mounted volume that no node has created yet', () => {
     const mounts = mountsIn([mounting('shop_db', 'shop_data', { type: 'nfs', device: ':/x', o: 'addr=1' })])
     expect(groupVolumes([], mounts, state)).toEqual([
       expect.objectContaining({ name: 'shop_data', stack: 'shop', kind: 'nfs', on: [] }),
     ])
   })
 
-  it('belong to no stack where services of several mount one that bears no label', () => {
+  it('assigns no stack to an unlabeled volume that several stacks mount', () => {
     const mounts = mountsIn([
       mounting('blog_web', 'uploads', {}, 'blog'),
       mounting('wiki', 'uploads', {}, 'wiki'),
@@ -81,13 +81,13 @@ describe('volumes of all nodes', () => {
     expect(groupVolumes([volume('uploads', 'a')], mounts, state)).toMatchObject([{ stack: null }])
   })
 
-  it('are drifted where a service asks for other options than a node made it with', () => {
+  it('reports drift if a service’s options differ from the node’s', () => {
     const mounts = mountsIn([mounting('db', 'data', { type: 'nfs', o: 'addr=2' })])
     const [data] = groupVolumes([volume('data', 'a', { type: 'nfs', o: 'addr=1' })], mounts, state)
     expect(data?.drifted).toEqual(['o'])
   })
 
-  it('differ where their passwords alone do, without telling them', () => {
+  it('detects different passwords without revealing them', () => {
     const cifs = (password: string) => ({ type: 'cifs', o: `username=web,password=${password}` })
     const mounts = mountsIn([mounting('db', 'data', cifs('hunter2'))])
     const groups = (...passwords: string[]) =>
@@ -101,12 +101,12 @@ describe('volumes of all nodes', () => {
     expect(JSON.stringify(groups('hunter1', 'hunter2'))).not.toContain('hunter')
   })
 
-  it('never tell a password that a service’s spec holds', () => {
+  it('never reveals a password from a service spec', () => {
     const mounts = mountsIn([mounting('db', 'data', { type: 'cifs', o: 'username=web,password=hunter2' })])
     expect(JSON.stringify(groupVolumes([], mounts, state))).not.toContain('hunter2')
   })
 
-  it('come after the named ones where they are anonymous', () => {
+  it('sorts anonymous volumes last', () => {
     const anonymous = 'a'.repeat(64)
     const groups = groupVolumes([volume(anonymous, 'a'), volume('z', 'a')], new Map(), state)
     expect(groups.map(({ name }) => name)).toEqual(['z', anonymous])

@@ -1,4 +1,4 @@
-// The volumes of all nodes by name: what differs, who uses them, what failed. Pure.
+// Groups the volumes of all nodes by name, with their differences, users and mount failures.
 import type { FailedMount, NodeVolume, Volume, VolumeFailure } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -9,7 +9,7 @@ import type { MountingService, ServiceMounts } from './serviceMounts.ts'
 
 type Placed = EngineVolume & Pick<NodeVolume, 'nodeId' | 'hostname'>
 
-/** Every name that a node has or a service mounts, by name; anonymous ones last. */
+/** Includes volumes that a service mounts but no node has yet. Sorted by name, with anonymous volumes last. */
 export function groupVolumes(
   found: readonly Placed[],
   mounts: ServiceMounts,
@@ -33,7 +33,7 @@ export function groupVolumes(
     .sort((a, b) => Number(a.anonymous) - Number(b.anonymous) || a.name.localeCompare(b.name))
 }
 
-/** Of a cluster volume only the first manager's: it is one thing, not one on each node. */
+/** Every manager lists the same cluster volume, so keep only its first occurrence. */
 const isFirst = ({ clusterId }: Placed, index: number, all: readonly Placed[]): boolean =>
   clusterId === null || all.findIndex((each) => each.clusterId === clusterId) === index
 
@@ -68,12 +68,12 @@ function group(
   }
 }
 
-/** A volume without a label belongs to the stack whose services alone mount it. */
+/** An unlabeled volume belongs to a stack if only that stack's services mount it. */
 function onlyStack([first, ...others]: readonly MountingService[]): string | null {
   return first !== undefined && others.every(({ stack }) => stack === first.stack) ? first.stack : null
 }
 
-/** Keys whose values are not the same in all; `driver` for the driver itself, `password` for what the options hide. */
+/** Returns the differing option keys, plus `driver` and `password` if those differ. */
 function differing(all: readonly Pick<EngineVolume, 'driver' | 'options' | 'passwordMark'>[]): string[] {
   const keys = new Set(all.flatMap(({ options }) => Object.keys(options)))
   const isMixed = (values: readonly (string | undefined)[]): boolean => new Set(values).size > 1
@@ -85,7 +85,7 @@ function differing(all: readonly Pick<EngineVolume, 'driver' | 'options' | 'pass
   return [...new Set(differs)]
 }
 
-/** By volume. A text that names no volume belongs to the only one its service mounts. */
+/** Keyed by volume. An error that names no volume is attributed to the service's volume if it has only one. */
 export function mountFailures(
   mounts: ServiceMounts,
   { tasks, services, nodes }: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,
@@ -111,7 +111,7 @@ export function mountFailures(
   return found
 }
 
-/** Those of the services of one stack, the newest first. */
+/** Sorted newest first. */
 export function failedMountsOf(
   stack: string,
   mounts: ServiceMounts,

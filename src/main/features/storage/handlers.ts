@@ -1,4 +1,4 @@
-// Volumes, read over the node links, and shares: their profiles and their test, which is written to the audit log.
+// Handlers for volumes, share profiles and share tests. Tests are recorded in the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Share, ShareTest } from '../../../shared/model/share.ts'
@@ -78,7 +78,7 @@ export function volumesHandlers(parts: Parts): Handlers['volumes'] {
       if (readOnly)
         throw new AppError(
           'connection.readOnly',
-          `${name} is read-only: a test starts containers on its nodes.`,
+          `${name} is read-only, and a share test needs to start containers on its nodes.`,
         )
       const kept = profile === undefined ? null : profiles.password(profile)
       const given = { share, password: password === '' ? (kept ?? '') : password, image, nodes, createFolder }

@@ -1,5 +1,4 @@
-// Migrations of volumes on a stand-in engine that is manager and only node: what is written down before something is stopped,
-// and what they leave alone.
+// Migrations against a fake single-node swarm, with a focus on crash recovery and on leaving data intact.
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -51,16 +50,15 @@ let oldOptions: object
 let otherMounts: object[]
 /** The tasks that run on the old volume. */
 let tasks: object[]
-/** How the update to the new volume ends. */
 let moved: string
-/** How the container that copies stands. */
+/** The state of the copy container. */
 let copy: { Status: string; ExitCode: number }
-/** What its script printed. */
+/** The output of the copy script. */
 let printed: string
-/** Those that hold the old volume. */
+/** Containers that use the old volume. */
 let containers: object[]
 const noted = new Map<string, object>()
-/** What was written down whenever the service was changed. */
+/** A snapshot of the journal at each service update. */
 let notedThen: object[][]
 
 beforeEach(async () => {
@@ -161,13 +159,13 @@ const tools: ActionTools = toolsWith({
 
 const asked = () => ({ engine: stand.engine, tools, signal })
 
-/** Takes the steps until `until` says so, or to the end. */
+/** Runs all steps. Returns the error, or null on success. */
 async function taken(
   action: MigrateAction,
   until: (seen: StepSighting) => void = () => {},
 ): Promise<unknown> {
   const { follow } = await migrateVolume(action, asked())
-  if (follow.kind !== 'steps') throw new Error('it takes steps')
+  if (follow.kind !== 'steps') throw new Error('expected a multi-step operation')
   try {
     for await (const seen of follow.run({ engine: async () => stand.engine, state: () => state }, signal))
       until(seen)
@@ -190,7 +188,7 @@ it('previews a migration that omits `copy`, but refuses to run it', async () => 
 })
 
 describe('a migration that stops services for its copy', () => {
-  it('writes their replicas down before it stops them, until they run again', async () => {
+  it('journals their replica counts from before the stop until they run again', async () => {
     const app = { id: 's1', name: 'app', from: 2, to: 0 }
     const whileCopying: object[] = []
     await taken(wish, ({ detail }) => {
@@ -260,13 +258,13 @@ describe('a service that does not run with the new volume', () => {
     expect(replicas).toBe(2)
   })
 
-  it('may be rolled back where it ran on', async () => {
+  it('can be rolled back if it was not stopped', async () => {
     expect(await taken({ ...wish, copy: false, stopFirst: false })).toMatchObject({
       hint: expect.stringContaining('roll it back'),
     })
   })
 
-  it('uses the old one where the engine has rolled it back', async () => {
+  it('uses the old volume if Docker rolled it back', async () => {
     moved = 'rollback_completed'
     expect(await taken({ ...wish, copy: false, stopFirst: false })).toMatchObject({
       hint: expect.stringContaining('It uses data again.'),
@@ -278,18 +276,18 @@ describe('a migration with a copy', () => {
   const refusal = {
     code: 'input.invalid',
     field: 'name',
-    message: 'node1 has a volume data-2 already: the copy would mix with what is in it.',
+    message: 'node1 already has a volume named data-2, and the copy would mix with its data.',
     hint: 'Choose another name, or remove that volume first.',
   }
 
-  it('is refused where a node that it copies on has a volume of the new name', async () => {
+  it('is rejected if the new volume already exists on a source node', async () => {
     volumes.add('data-2')
     await expect(previewMigration(wish, asked())).rejects.toMatchObject(refusal)
     await expect(migrateVolume(wish, asked())).rejects.toMatchObject(refusal)
     expect(stand.requests.every(({ method }) => method === 'GET')).toBe(true)
   })
 
-  it('copies nothing into a volume that somebody made after it had begun', async () => {
+  it('does not copy into a volume that was created after the migration started', async () => {
     const error = await taken(wish, ({ detail }) => {
       if (detail === 'Stop app') volumes.add('data-2')
     })
@@ -298,24 +296,24 @@ describe('a migration with a copy', () => {
     expect(volumes).toEqual(new Set(['data', 'data-2']))
   })
 
-  it('takes the new volume back where the copy fails, so that the name is free for another try', async () => {
+  it('removes the new volume if the copy fails, so that it can be retried', async () => {
     copy = { Status: 'exited', ExitCode: 1 }
     expect(await taken(wish)).toMatchObject({ code: 'host.commandFailed' })
     expect(volumes).toEqual(new Set(['data']))
   })
 
-  it('says what it would have written over, and puts everything back', async () => {
+  it('reports a file that would be overwritten, and restores everything', async () => {
     copy = { Status: 'exited', ExitCode: 82 }
     printed = 'taken site\r\n'
     expect(await taken(wish)).toMatchObject({
       code: 'input.invalid',
-      message: expect.stringContaining('where data-2 lies there is site already'),
+      message: expect.stringContaining('data-2 already contains site'),
     })
     expect(volumes).toEqual(new Set(['data']))
     expect({ replicas, mounted }).toEqual({ replicas: 2, mounted: 'data' })
   })
 
-  it('waits with the copy until the stopped containers have exited', async () => {
+  it('does not start copying until the stopped containers have exited', async () => {
     const Labels = { 'com.docker.swarm.task.id': 't1' }
     containers = [{ Id: 'c1', Names: ['/app.1.t1'], State: 'running', Labels }]
     copy = { Status: 'exited', ExitCode: 1 }
@@ -339,7 +337,7 @@ describe('a migration with a copy', () => {
     expect(volumes).toEqual(new Set(['data']))
   })
 
-  it('may move services to a volume that is there where nothing is copied', async () => {
+  it('accepts an existing target volume if copying is turned off', async () => {
     volumes.add('data-2')
     const preview = await previewMigration({ ...wish, copy: false }, asked())
     expect(preview.confirm).toBe('Migrate data')

@@ -1,5 +1,5 @@
-// Other options for what uses a volume: a new volume, what is in it copied where asked, the services moved one by one, the
-// old one removed where asked.
+// Volume options are immutable, so a migration creates a new volume, optionally copies the data, switches the
+// services over one by one, and optionally removes the old volume.
 import { AppError } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import { lowerFirst } from '../../../shared/text/words.ts'
@@ -22,7 +22,7 @@ import { holding, startingAgain, stopping, type StoppedService } from './stopSer
 import { wouldMix, type Place } from './takenName.ts'
 import { createVolume, holdersOf, removeVolume, type Holder } from './volumeVerbs.ts'
 
-/** Nothing is changed before the first step. Errors: `data.atRisk` if `copy` is omitted, those of `migrationPlan`. */
+/** Changes nothing until the first step. Errors: `data.atRisk` if `copy` is omitted, or any from `planMigration`. */
 export async function migrateVolume(action: MigrateAction, asked: Asked): Promise<Accepted> {
   const { tools } = asked
   const { volume, name, stackFile } = action
@@ -69,11 +69,11 @@ export async function migrateVolume(action: MigrateAction, asked: Asked): Promis
             `${listed(moved) || counted(0, 'service')} ${moved.length === 1 ? 'uses' : 'use'} ${name} now`,
           ),
     standing: () => {
-      if (moved.length === 0) return `No service was moved: ${volume} is used as before`
+      if (moved.length === 0) return `No service was moved; ${volume} is still in use`
       const rest =
         moved.length < total
-          ? `the others use ${volume} as before`
-          : `to go back, migrate ${name} to ${volume} without a copy`
+          ? `the others still use ${volume}`
+          : `to undo this, migrate ${name} to ${volume} without copying`
       return withWarnings(`${moved.length} of ${counted(total, 'service')} moved (${listed(moved)}); ${rest}`)
     },
   }
@@ -177,18 +177,18 @@ const checkingRuns = ({ id, name }: StoppedService): Step => ({
     if (ended === null) return { state: 'stopped' }
     if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
     if (ended.state === 'superseded') return { state: 'superseded', detail: ended.detail }
-    throw new AppError('engine.failed', `${name} does not run with the new volume. ${ended.detail}.`, {
+    throw new AppError('engine.failed', `${name} is not running with the new volume. ${ended.detail}.`, {
       hint: `Open ${name} to see the state of its tasks.`,
     })
   },
 })
 
-// The copies of a migration, one step a node. Each goes into a volume that is new there: `cp` would lay it over files that
-// are there already, and a database of old and new files is ruined.
-
 const removingMs = 10_000
 
-/** Where one fails or is stopped, the volumes that were made for it go again: the name is free for the next try. */
+/**
+ * One step per node. The target must be a new volume, because mixing old and new files would corrupt a database.
+ * If a step fails or is stopped, the new volumes are removed so that the name is free for another attempt.
+ */
 function copySteps(
   plan: MigrationPlan,
   { volume: from, image = '' }: MigrateAction,
@@ -205,7 +205,7 @@ function copySteps(
           yield { detail: 'Waiting for the stopped containers to exit' }
           await waitForExit(plan, from, tools, signal)
         }
-        yield { detail: `Making ${to.name}` }
+        yield { detail: `Creating ${to.name}` }
         const host = await tools.nodeHost(node.id, signal)
         const isNew = await createVolume(await host.engine(signal), to, signal)
         if (!isNew) throw wouldMix(to.name, [node.hostname])
@@ -229,7 +229,7 @@ function copySteps(
 
   async function removeMade(): Promise<void> {
     const late = AbortSignal.timeout(removingMs)
-    // What cannot be removed now is named when the name is used again.
+    // A volume that cannot be removed now is reported when its name is used again.
     await Promise.allSettled(
       made.map(async ({ id }) =>
         removeVolume(await (await tools.nodeHost(id, late)).engine(late), to.name, true, late),

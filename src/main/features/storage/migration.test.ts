@@ -1,4 +1,4 @@
-// What a migration or a new mount changes besides the service, through the whole application on the demo swarm.
+// Side effects of migrations and mounts on rules and stack files, tested through the whole app on the demo swarm.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { keychain } from '../../../testing/appFixture.ts'
 import { appAt, type LabApp } from '../../../testing/lab/labApp.ts'

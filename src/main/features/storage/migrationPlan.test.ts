@@ -1,4 +1,4 @@
-// What a migration finds on the nodes before it begins: three stand-in engines, the first one is the manager.
+// Plans migrations against three fake engines. The first is the manager.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleTask } from '../../../testing/shared/samples.ts'
@@ -82,72 +82,72 @@ const preview = (part: Partial<MigrateAction>, unreachable = ''): Promise<Previe
 }
 const said = ({ consequences }: PreviewBody): string[] => consequences.map(({ text }) => text)
 
-describe('a share that is to be mounted with other options', () => {
+describe('a share that gets new mount options', () => {
   beforeEach(() => onAll('data', nfs('/srv/data')))
   const newer = { version: '4.2', retry: 'soft' } as const
 
-  it('is not copied onto itself: nothing is copied, and no service is stopped for it', async () => {
+  it('is not copied onto itself, and no service is stopped', async () => {
     const seen = await preview({ options: nfs('/srv/data', newer) })
     expect(said(seen)).toEqual([
       'The share is tested before any service is changed.',
-      'Both lie in the same place: nothing is copied.',
-      '1 service moves, one after the other: app.',
-      'data stays, with what is in it.',
+      'Both volumes point to the same location, so nothing is copied.',
+      '1 service switches to the new volume: app.',
+      'data is kept, with its data.',
     ])
-    expect(seen.note).toBe('Can be undone: migrate back to the old options; both show the same files.')
+    expect(seen.note).toBe(
+      'You can undo this by migrating back to the old options. Both volumes use the same files.',
+    )
   })
 
-  it('is known by its place, however that is written', async () => {
+  it('is recognized even if its address is written differently', async () => {
     const seen = await preview({ options: nfs('/srv//data/', { ...newer, server: 'NAS' }) })
-    expect(said(seen)).toContain('Both lie in the same place: nothing is copied.')
+    expect(said(seen)).toContain('Both volumes point to the same location, so nothing is copied.')
   })
 
-  it('loses no file when the old volume is removed, so that no name has to be typed', async () => {
+  it('keeps its files if the old volume is removed, so needs no typed confirmation', async () => {
     const seen = await preview({ options: nfs('/srv/data', newer), removeOld: true })
     expect(seen.typedName).toBeNull()
     expect(seen.consequences.at(-1)).toMatchObject({
       text: 'data is removed from node1, node2 and node3 at the end.',
-      detail: 'With the ended containers that hold it. Its files stay where they lie.',
+      detail: 'Stopped containers that use it are removed too. The files it points to are not deleted.',
     })
   })
 
-  it('is not copied into a folder of its own, nor into the one that it is a folder of', async () => {
+  it('is not copied into its own subfolder or parent folder', async () => {
     await expect(preview({ options: nfs('/srv/data/web') })).rejects.toMatchObject({
       field: 'copy',
-      message: 'nas:/srv/data/web lies within nas:/srv/data: the copy would go into itself.',
+      message: 'nas:/srv/data/web is inside nas:/srv/data, so the folder would be copied into itself.',
     })
     await expect(preview({ options: nfs('/srv') })).rejects.toMatchObject({
       field: 'copy',
-      message: 'nas:/srv/data lies within nas:/srv: the same files would be there twice.',
+      message: 'nas:/srv/data is inside nas:/srv, so copying would duplicate the files.',
     })
     expect(said(await preview({ options: nfs('/srv'), copy: false }))).toContain(
-      'Nothing is copied: data-2 begins with what is there already.',
+      'Nothing is copied: data-2 starts with whatever it already contains.',
     )
   })
 
-  it('is copied once for all nodes to another share, because they all have the same files', async () => {
+  it('is copied to another share by only one node', async () => {
     const seen = await preview({ options: nfs('/srv/data-2') })
-    expect(said(seen)).toContain('What is in it on node1 is copied.')
-    expect(said(seen)).not.toContain('What is in it on node2 is copied.')
+    expect(said(seen)).toContain('The data on node1 is copied.')
+    expect(said(seen)).not.toContain('The data on node2 is copied.')
   })
 
-  it('is copied on every node where each gets a volume of its own', async () => {
+  it('is copied on every node if the target is a local volume', async () => {
     const copied = said(await preview({})).filter((text) => text.endsWith('is copied.'))
     expect(copied).toHaveLength(3)
   })
 })
 
-describe('volumes of their own on several nodes', () => {
-  it('are not poured into one share', async () => {
+describe('local volumes on several nodes', () => {
+  it('are not merged into one share', async () => {
     onAll('data', {})
     const options = nfs('/srv/data')
     await expect(preview({ options })).rejects.toMatchObject({
       field: 'copyFrom',
-      message: 'node1, node2 and node3 hold different data, and all of it would go into the one share.',
+      message: 'node1, node2 and node3 have different data, which would be mixed together on the share.',
     })
-    expect(said(await preview({ options, copyFrom: ['node2'] }))).toContain(
-      'What is in it on node2 is copied.',
-    )
+    expect(said(await preview({ options, copyFrom: ['node2'] }))).toContain('The data on node2 is copied.')
   })
 
   it('are not migrated while the node that runs the service is unreachable', async () => {
@@ -156,18 +156,18 @@ describe('volumes of their own on several nodes', () => {
     await expect(preview({}, 'id-node3')).resolves.toMatchObject({ subject: 'data' })
   })
 
-  it('are not copied into memory', async () => {
+  it('are not copied to tmpfs', async () => {
     onAll('data', {})
     await expect(preview({ options: { type: 'tmpfs', device: 'tmpfs' } })).rejects.toMatchObject({
       field: 'copy',
     })
   })
 
-  it('can be migrated back to without a copy only, because the old name stays taken', async () => {
+  it('can be migrated back only without copying, because the old volume still exists', async () => {
     onAll('data', {})
     const { note } = await preview({})
     expect(note).toBe(
-      'Can be undone: migrate data-2 back to data without a copy. What is written meanwhile stays in data-2.',
+      'You can undo this by migrating data-2 back to data without copying. Anything written in between stays in data-2.',
     )
     onAll('data-2', {})
     const back = { volume: 'data-2', name: 'data' }
@@ -176,11 +176,11 @@ describe('volumes of their own on several nodes', () => {
   })
 })
 
-describe('a new name that a node has another volume of', () => {
+describe('a new name that is already taken on a node', () => {
   const refusal = {
     code: 'input.invalid',
     field: 'name',
-    message: 'node3 has a volume data-2 with other options already: tasks there would use that one.',
+    message: 'node3 already has a volume named data-2 with different options, which tasks there would use.',
     hint: 'Choose another name, or remove data-2 there first.',
   }
   beforeEach(() => {
@@ -188,19 +188,19 @@ describe('a new name that a node has another volume of', () => {
     volumes['node3'] = { 'data-2': nfs('/srv/wrong') }
   })
 
-  it('is refused, whether something is copied there or not', async () => {
+  it('is rejected with or without a copy', async () => {
     const options = nfs('/srv/data')
     await expect(preview({ options, copy: false })).rejects.toMatchObject(refusal)
     await expect(preview({ options })).rejects.toMatchObject(refusal)
   })
 
-  it('is taken as it is where nothing is copied and no options are asked for: the way back from a migration', async () => {
+  it('reuses the existing volume if there is no copy and no options, which undoes a migration', async () => {
     const { intro } = await preview({ copy: false })
-    expect(intro).toBe('data-2 is there already and stays as it is; what uses data moves over.')
+    expect(intro).toBe('data-2 already exists and is not changed. Services that use data switch to it.')
   })
 
-  it('is free where the volume there is just the one that is wanted', async () => {
+  it('is accepted if the existing volume has the requested options', async () => {
     const seen = await preview({ options: nfs('/srv/wrong') })
-    expect(said(seen)).toContain('What is in it on node1 is copied.')
+    expect(said(seen)).toContain('The data on node1 is copied.')
   })
 })

@@ -1,4 +1,4 @@
-// What moving services to a volume with other options amounts to. Pure, but for reading where everything is.
+// Plans a volume migration: which data to copy, and which services to stop and move. Read-only.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -23,9 +23,9 @@ export type MigrateAction = ActionOf<'volume.migrate'>
 
 export interface MigrationPlan {
   readonly scene: VolumeScene
-  /** The new volume, with the real password where there is one. */
+  /** Contains the unmasked password, if any. */
   readonly wish: VolumeWish
-  /** One a service, however often it mounts the volume. */
+  /** One entry per service, even if it mounts the volume several times. */
   readonly services: ReadonlyArray<{
     readonly id: string
     readonly name: string
@@ -34,21 +34,21 @@ export interface MigrationPlan {
     readonly move: VolumeMove
   }>
   readonly isShare: boolean
-  /** Where it is copied, in this order. */
+  /** The volumes to copy from, in order. */
   readonly copies: readonly HeldVolume[]
-  /** Those whose files the new one shows too, with other options: there is nothing to copy. */
+  /** Volumes that point to the same files as the new volume, and so need no copy. */
   readonly inPlace: readonly HeldVolume[]
   /** Replicated services that are stopped for the copy, with their replicas. */
   readonly stops: readonly StoppedService[]
   /** Replicated services that keep running, and must be held on the nodes that have their data. */
   readonly holds: readonly StoppedService[]
-  /** Services that go on while it is copied, though stopping was asked for. */
+  /** Services that keep running during the copy. */
   readonly goOn: readonly string[]
 }
 
 /**
- * Errors: `engine.notFound` where nobody has or mounts it; `input.invalid` for copies that would mix or have no image, a new
- * name that is taken, a password that is not kept.
+ * Errors: `engine.notFound` if the volume neither exists nor is mounted. `input.invalid` if a copy would mix data
+ * or has no image, if the new name is taken, or if a required password is not stored.
  */
 export async function migrationPlan(
   engine: Engine,
@@ -60,7 +60,7 @@ export async function migrationPlan(
   if (action.name === action.volume)
     throw new AppError(
       'input.invalid',
-      'The new volume needs another name: options of a volume cannot be changed.',
+      'The new volume needs a different name, because Docker cannot change the options of an existing volume.',
       {
         field: 'name',
       },
@@ -73,7 +73,7 @@ export async function migrationPlan(
       'A tmpfs volume loses its files when it is unmounted, so the copy would be lost.',
       {
         field: 'copy',
-        hint: 'Migrate without the copy, or choose a disk or a share.',
+        hint: 'Migrate without copying, or choose a disk or a share.',
       },
     )
   const scene = await volumeScene(engine, state, action.volume, tools, signal)
@@ -141,7 +141,7 @@ function refuseUnreachableData(
   )
 }
 
-/** Errors: `input.invalid` where one lies within the other, or different data would go into one share. */
+/** Errors: `input.invalid` if source and target are nested, or if different data would be merged into one share. */
 function copiesOf(
   { copyFrom: from }: MigrateAction,
   held: readonly HeldVolume[],
@@ -159,21 +159,24 @@ function copiesOf(
     throw new AppError(
       'input.invalid',
       lies === 'within'
-        ? `${next} lies within ${old}: the copy would go into itself.`
-        : `${old} lies within ${next}: the same files would be there twice.`,
-      { field: 'copy', hint: 'Leave out the copy, or choose a share or folder apart from the old one.' },
+        ? `${next} is inside ${old}, so the folder would be copied into itself.`
+        : `${old} is inside ${next}, so copying would duplicate the files.`,
+      {
+        field: 'copy',
+        hint: 'Migrate without copying, or choose a share or folder that does not overlap with the old one.',
+      },
     )
   }
   if (!['nfs', 'cifs'].includes(volumeKind(wish.driver, wish.options))) return chosen
-  // Nodes that mount one share have the same files: one of them copies for all.
+  // Nodes that mount the same share see the same files, so only one of them needs to copy.
   const data = chosen.map(dataOf)
   const apart = chosen.filter((_, index) => data.indexOf(data[index] ?? '') === index)
   if (apart.length <= 1) return apart
   const names = listed(apart.map(({ node }) => node.hostname))
   throw new AppError(
     'input.invalid',
-    `${names} hold different data, and all of it would go into the one share.`,
-    { field: 'copyFrom', hint: 'Choose the one node whose data is the right one.' },
+    `${names} have different data, which would be mixed together on the share.`,
+    { field: 'copyFrom', hint: 'Choose the node that has the correct data.' },
   )
 }
 

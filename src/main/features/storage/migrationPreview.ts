@@ -1,4 +1,3 @@
-// What migrating a volume would do, before it does it.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
@@ -9,7 +8,7 @@ import { migrationPlan, type MigrateAction, type MigrationPlan } from './migrati
 import { movedSpec } from './moveService.ts'
 import { placeOf } from './sharePlace.ts'
 
-/** Errors: those of `migrationPlan`. */
+/** Throws the same errors as `planMigration`. */
 export async function previewMigration(action: MigrateAction, asked: Asked): Promise<PreviewBody> {
   const { engine, tools, signal } = asked
   const state = await tools.picture(signal)
@@ -22,15 +21,15 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
     .reduce((sum, { running }) => sum + running, 0)
   const holding = scene.held.map(({ node }) => node.hostname)
   const isRemoved = action.removeOld && holding.length > 0
-  /** Those whose files go with the volume: a share’s stay on its server. */
+  /** Removing these volumes deletes their files, whereas a share's files stay on its server. */
   const own = scene.held.filter((each) => placeOf(each) === null)
   const isThere = Object.keys(action.options).length === 0 && Object.keys(plan.wish.options).length > 0
   const address = shareAddress(action.options)
-  const made = `${name} is made with the new options${address === null ? '' : `, from ${address}`}`
+  const made = `${name} is created with the new options${address === null ? '' : `, from ${address}`}`
   const body: PreviewBody = {
     subject: volume,
     title: `Migrate ${volume} to ${name}?`,
-    intro: `${isThere ? `${name} is there already and stays as it is` : made}; what uses ${volume} moves over.`,
+    intro: `${isThere ? `${name} already exists and is not changed` : made}. Services that use ${volume} switch to it.`,
     consequences: [
       ...(plan.isShare
         ? [
@@ -47,7 +46,7 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
             consequence(
               'warn',
               `${listed(stops.map((each) => each.name))} ${stops.length === 1 ? 'is' : 'are'} stopped until the copy is done.`,
-              'So nothing is written meanwhile.',
+              'This prevents writes during the copy.',
             ),
           ]),
       ...whatIsCopied(plan, action),
@@ -56,8 +55,8 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
         : [
             consequence(
               'warn',
-              `${listed(goOn)} ${goOn.length === 1 ? 'goes' : 'go'} on writing during the copy.`,
-              'What is written after the copy has begun may be missing in the new one, and the copy cannot be verified.',
+              `${listed(goOn)} ${goOn.length === 1 ? 'keeps' : 'keep'} writing during the copy.`,
+              'Data written after the copy starts may be missing from the new volume, and the copy cannot be verified.',
             ),
           ]),
       ...(services.length === 0
@@ -65,10 +64,10 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
         : [
             consequence(
               'busy',
-              `${counted(services.length, 'service')} ${services.length === 1 ? 'moves' : 'move'}, one after the other: ${listed(names)}.`,
+              `${counted(services.length, 'service')} ${services.length === 1 ? 'switches' : 'switch one by one'} to the new volume: ${listed(names)}.`,
               tasks === 0
                 ? ''
-                : `${counted(tasks, 'task')} ${tasks === 1 ? 'restarts' : 'restart'}, as each service’s update settings say.`,
+                : `${counted(tasks, 'task')} ${tasks === 1 ? 'restarts' : 'restart'}, according to each service’s update settings.`,
             ),
           ]),
       isRemoved
@@ -76,14 +75,14 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
             own.length === 0 ? 'warn' : 'bad',
             `${volume} is removed from ${listed(holding)} at the end.`,
             own.length === 0
-              ? 'With the ended containers that hold it. Its files stay where they lie.'
-              : 'With what is in it, and the ended containers that hold it.',
+              ? 'Stopped containers that use it are removed too. The files it points to are not deleted.'
+              : 'Its data and the stopped containers that use it are deleted.',
           )
-        : consequence('ok', `${volume} stays, with what is in it.`, 'Remove it once you are sure.'),
+        : consequence('ok', `${volume} is kept, with its data.`, 'Remove it once the new volume works.'),
       ...scene.unreached.map(({ node, error }) =>
         consequence(
           'warn',
-          `${node.hostname} cannot be reached: what it holds is not copied and not removed.`,
+          `${node.hostname} cannot be reached, so its data is neither copied nor removed.`,
           error.message,
         ),
       ),
@@ -106,12 +105,12 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
     specs: [spec, movedSpec(spec, move)] as const,
   }))
   return withStackFiles(body, asked, action.stackFile, changes, (stack) => [
-    `The file of stack ${stack} still names ${volume}.`,
-    'Change it there too, or its next deploy moves the services back.',
+    `The file of stack ${stack} still references ${volume}.`,
+    'Update the file too, or the next deploy will move the services back.',
   ])
 }
 
-/** Adds what happens to the stack file of each service that changes. @param stale the warning if a file stays as it is */
+/** Adds the effect on each changed service's stack file. @param stale the warning if a file is not updated */
 export async function withStackFiles(
   body: PreviewBody,
   asked: Asked,
@@ -148,16 +147,18 @@ function whatIsCopied(
           consequence(
             'ok',
             left.length === 0
-              ? 'Both lie in the same place: nothing is copied.'
-              : `On ${nodesOf(inPlace)} both lie in the same place: nothing is copied from there.`,
-            `${name} shows the files that are there.`,
+              ? 'Both volumes point to the same location, so nothing is copied.'
+              : `On ${nodesOf(inPlace)}, both volumes point to the same location, so nothing is copied.`,
+            `${name} uses the existing files.`,
           ),
         ]),
     ...copies.map(({ node, holders }) =>
       consequence(
         'busy',
-        `What is in it on ${node.hostname} is copied.`,
-        holders.some(({ running }) => running) && stops.length === 0 ? 'Containers there are using it.' : '',
+        `The data on ${node.hostname} is copied.`,
+        holders.some(({ running }) => running) && stops.length === 0
+          ? 'Running containers on this node are using it.'
+          : '',
       ),
     ),
     ...(copies.length > 0 && placeOf(wish) !== null
@@ -165,28 +166,28 @@ function whatIsCopied(
           consequence(
             'idle',
             `An empty target folder gets the owner and mode of ${volume}.`,
-            'A folder that already holds files keeps its own, so make sure that the services may write to it.',
+            'A folder that already contains files keeps its permissions, so make sure the services can write to it.',
           ),
         ]
       : []),
     ...(copy && copies.length === 0 && inPlace.length === 0
-      ? [consequence('idle', 'Nothing is copied: no node that can be reached has it.')]
+      ? [consequence('idle', 'Nothing is copied: no reachable node has this volume.')]
       : []),
     ...(copy || left.length === 0
       ? []
       : [
           consequence(
             'warn',
-            `Nothing is copied: ${name} begins with what is there already.`,
+            `Nothing is copied: ${name} starts with whatever it already contains.`,
             `${nodesOf(left)} ${left.length === 1 ? 'keeps' : 'keep'} the data in ${volume}.`,
           ),
         ]),
   ]
 }
 
-/** The old name is taken as long as the old volume is there: a copy back to it would be refused. */
+/** Copying back is not possible while the old volume exists, because a copy needs a new volume. */
 function wayBack({ scene: { held }, inPlace }: MigrationPlan, { volume, name }: MigrateAction): string {
   return held.length > 0 && inPlace.length === held.length
-    ? 'Can be undone: migrate back to the old options; both show the same files.'
-    : `Can be undone: migrate ${name} back to ${volume} without a copy. What is written meanwhile stays in ${name}.`
+    ? 'You can undo this by migrating back to the old options. Both volumes use the same files.'
+    : `You can undo this by migrating ${name} back to ${volume} without copying. Anything written in between stays in ${name}.`
 }

@@ -1,4 +1,4 @@
-// What one more mount of a service, or one less, would do.
+// Previews adding a mount to a service, or removing one.
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -11,7 +11,7 @@ import { mountAt, mountedSpec, unmountedSpec, type MountAction, type UnmountActi
 import type { VolumeScene } from './storageScene.ts'
 import { isSameVolume, type VolumeWish } from './volumeVerbs.ts'
 
-/** Errors: those the mount itself would be refused with. */
+/** Throws the same errors as `mountVolume`. */
 export async function previewMount(action: MountAction, asked: Asked): Promise<PreviewBody> {
   const { engine, tools, signal } = asked
   const state = await tools.picture(signal)
@@ -25,21 +25,20 @@ export async function previewMount(action: MountAction, asked: Asked): Promise<P
   const body = {
     subject: service,
     title: `Mount ${name} in ${service}?`,
-    intro: `Its containers find it at ${target}${readOnly ? ', to read only' : ''}.`,
+    intro: `The volume is mounted at ${target}${readOnly ? ', read-only' : ''}.`,
     consequences: [...contents(wish, volume, scene), ...replacement(scene, specFacts(scene.raw.Spec).update)],
     commands: commandLine({ ...action, driver: wish.driver, options: { ...wish.options }, service }),
     confirm: `Mount ${name}`,
     destructive: false,
     typedName: null,
-    note: 'Can be undone by taking it out again.',
+    note: 'You can undo this by unmounting it.',
   }
   return tools.stackFile.preview(asked, action, specs, body, (stack) => [
-    `The file of stack ${stack} does not name this mount.`,
-    'Add it there too, or its next deploy takes it out.',
+    `The file of stack ${stack} does not include this mount.`,
+    'Add it to the file too, or the next deploy will remove it.',
   ])
 }
 
-/** What the containers will find there. */
 function contents(wish: VolumeWish, { held }: VolumeScene, { service }: ServiceScene): Consequence[] {
   const { name, driver, options } = wish
   const isShared = ['nfs', 'cifs'].includes(volumeKind(driver, options))
@@ -52,43 +51,44 @@ function contents(wish: VolumeWish, { held }: VolumeScene, { service }: ServiceS
       ? consequence('ok', `Every task sees the same files, from ${shareAddress(options) ?? 'the share'}.`)
       : consequence(
           service.desired > 1 ? 'warn' : 'idle',
-          'Each node has its own: a task sees what was written on its node only.',
+          'Each node has a separate volume, so a task sees only the data on its own node.',
           there.length === 0
-            ? 'No node has it yet; each begins with an empty one.'
-            : `Now it is on ${listed(there)}.`,
+            ? 'No node has it yet, so it starts empty on each node.'
+            : `It currently exists on ${listed(there)}.`,
         ),
     ...(others.length === 0
       ? []
       : [
           consequence(
             'warn',
-            `${listed(others.map(({ node }) => node.hostname))} ${others.length === 1 ? 'has' : 'have'} a ${name} with other options.`,
-            'Tasks there use the one that is there. Choose another name, or remove it first.',
+            `${listed(others.map(({ node }) => node.hostname))} ${others.length === 1 ? 'has' : 'have'} a volume named ${name} with different options.`,
+            'Tasks there will use the existing volume. Choose another name, or remove that volume first.',
           ),
         ]),
   ]
 }
 
-/** Errors: `engine.notFound` where nothing is mounted there. */
+/** Errors: `engine.notFound` if nothing is mounted at the target. */
 export async function previewUnmount(action: UnmountAction, asked: Asked): Promise<PreviewBody> {
   const { engine, tools, signal } = asked
   const scene = await serviceScene(engine, await tools.picture(signal), action.service, signal)
   const { Spec: spec } = scene.raw
   const specs = [spec, unmountedSpec(spec, action.target)] as const
   const there = mountAt(spec, action.target)
-  if (there === undefined) throw new AppError('internal', 'The mount is there and is not.')
+  if (there === undefined)
+    throw new AppError('internal', 'The mount is unexpectedly missing from the service spec.')
   const service = scene.service.name
   const source = there.Source ?? ''
   const isVolume = (there.Type ?? 'volume') === 'volume'
   const body = {
     subject: service,
-    title: `Take ${source === '' ? action.target : source} out of ${service}?`,
-    intro: `Its containers no longer have it at ${action.target}; they find there what the image brings.`,
+    title: `Unmount ${source === '' ? action.target : source} from ${service}?`,
+    intro: `Containers will see the image’s own content at ${action.target} instead.`,
     consequences: [
       ...(isVolume && source !== ''
-        ? [consequence('ok', `${source} stays, with what is in it.`)]
+        ? [consequence('ok', `${source} is kept, with its data.`)]
         : isVolume
-          ? [consequence('warn', 'Its volume has no name: the next tasks do not find it again.')]
+          ? [consequence('warn', 'This volume is anonymous, so future tasks cannot reuse it.')]
           : []),
       ...replacement(scene, specFacts(spec).update),
     ],
@@ -96,12 +96,12 @@ export async function previewUnmount(action: UnmountAction, asked: Asked): Promi
     confirm: 'Unmount',
     destructive: false,
     typedName: null,
-    note: 'Can be undone with Roll back.',
+    note: 'You can undo this by rolling back the service.',
   }
   // Roll back would not restore the file, so the dialog does not offer to change it.
   const { stackFile: _, ...preview } = await tools.stackFile.preview(asked, action, specs, body, (stack) => [
-    `The file of stack ${stack} still names this mount.`,
-    'Remove it there too, or the next deploy mounts it again.',
+    `The file of stack ${stack} still includes this mount.`,
+    'Remove it from the file too, or the next deploy will mount it again.',
   ])
   return preview
 }

@@ -13,8 +13,8 @@ const spec = (...mounts: object[]): RawSpec => ({
 const data = { Type: 'volume', Source: 'data', Target: '/data' }
 const wish = { name: 'site', driver: 'local', options: {}, labels: {} }
 
-describe('one more mount of a service', () => {
-  it('stands behind the others, and nothing else of the spec changes', () => {
+describe('adding a mount', () => {
+  it('appends it and changes nothing else', () => {
     const after = mountedSpec(spec(data), { target: '/www/', readOnly: true }, { ...wish, options: nfs })
     expect(after).toEqual(
       spec(data, {
@@ -26,17 +26,17 @@ describe('one more mount of a service', () => {
       }),
     )
   })
-  it('is refused at its field where something is mounted there', () => {
+  it('reports an already mounted path on the target field', () => {
     expect(() => mountedSpec(spec(data), { target: '/data/', readOnly: false }, wish)).toThrow(
       expect.objectContaining({ code: 'input.invalid', field: 'target' }),
     )
   })
-  it('is made of what another service makes it of', () => {
+  it('reuses the volume options of another service', () => {
     const raw = { Spec: spec({ ...data, VolumeOptions: { DriverConfig: { Name: 'local', Options: nfs } } }) }
     expect(asMounted([{ Spec: spec(data) }, raw], 'data')).toEqual({ driver: 'local', options: nfs })
     expect(asMounted([raw], 'other')).toBeNull()
   })
-  it('has the docker command line that does the same, without the password', () => {
+  it('shows the equivalent Docker command without the password', () => {
     const mount = action.parse({
       kind: 'volume.mount',
       service: 'web',
@@ -50,12 +50,12 @@ describe('one more mount of a service', () => {
   })
 })
 
-describe('one mount less', () => {
-  it('leaves the others', () => {
+describe('removing a mount', () => {
+  it('keeps the other mounts', () => {
     const other = { Type: 'bind', Source: '/srv', Target: '/srv' }
     expect(mountsOf(unmountedSpec(spec(data, other), '/data'))).toEqual([other])
   })
-  it('is an error where nothing is mounted there any more', () => {
+  it('fails if nothing is mounted at the path', () => {
     expect(() => unmountedSpec(spec(data), '/www')).toThrow(
       expect.objectContaining({ code: 'engine.notFound' }),
     )

@@ -1,4 +1,4 @@
-// The mounts of a service that is there: one more, or one less. Nothing else of its spec changes.
+// Adds or removes one mount of an existing service, without changing the rest of its spec.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
@@ -22,7 +22,7 @@ export type RawMount = z.infer<typeof mount>
 export const mountsOf = (spec: RawSpec): readonly RawMount[] =>
   container.parse(spec.TaskTemplate.ContainerSpec ?? {}).Mounts ?? []
 
-/** `/data/` and `/data` are one place to the engine. */
+/** Docker treats `/data/` and `/data` as the same path. */
 const place = (target: string): string => target.replace(/(?<=.)[/\\]+$/, '')
 export const mountAt = (spec: RawSpec, target: string): RawMount | undefined =>
   mountsOf(spec).find((each) => place(each.Target) === place(target))
@@ -39,9 +39,9 @@ const isPlain = ({ driver, options }: VolumeWish): boolean =>
   driver === 'local' && Object.keys(options).length === 0
 
 /**
- * The volume as a deploy of the service's stack would mount it, so that the next deploy restarts nothing. The stack's label goes on
- * every volume that the file declares; only a plain volume can be external instead.
- * @param replaces the volume whose place it takes
+ * Labels the volume as a stack deploy would, so that the next deploy restarts nothing. Every declared volume gets
+ * the stack's label. Only a plain volume can be external instead.
+ * @param replaces the name of the volume that it replaces
  */
 export function withStackLabel(volume: VolumeWish, spec: RawSpec, replaces?: string): VolumeWish {
   const stack = stackOf(labelMap.parse(spec['Labels']))
@@ -54,7 +54,7 @@ export function withStackLabel(volume: VolumeWish, spec: RawSpec, replaces?: str
     : { ...volume, labels: { ...volume.labels, [stackLabel]: stack } }
 }
 
-/** Errors: `input.invalid` at `target` where something is mounted there. */
+/** Errors: `input.invalid` for `target` if that path is already mounted. */
 export function mountedSpec(
   spec: RawSpec,
   { target, readOnly }: Pick<MountAction, 'target' | 'readOnly'>,
@@ -64,8 +64,8 @@ export function mountedSpec(
   if (there !== undefined) {
     throw new AppError(
       'input.invalid',
-      `${spec.Name} has ${there.Source ?? 'something else'} at ${target} already.`,
-      { field: 'target', hint: 'Choose another path, or take that mount out first.' },
+      `${spec.Name} already mounts ${there.Source ?? 'something else'} at ${target}.`,
+      { field: 'target', hint: 'Choose another path, or remove that mount first.' },
     )
   }
   const { labels } = withStackLabel(volume, spec)
@@ -83,18 +83,18 @@ export function mountedSpec(
   return withMounts(spec, [...mountsOf(spec), added])
 }
 
-/** Errors: `engine.notFound` where nothing is mounted there. */
+/** Errors: `engine.notFound` if nothing is mounted at the target. */
 export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
   const there = mountAt(spec, target)
   if (there === undefined)
-    throw new AppError('engine.notFound', `${spec.Name} mounts nothing at ${target} any more.`)
+    throw new AppError('engine.notFound', `${spec.Name} no longer has a mount at ${target}.`)
   return withMounts(
     spec,
     mountsOf(spec).filter((each) => each !== there && place(each.Target) !== place(target)),
   )
 }
 
-/** POST /services/{id}/update. Errors: those of `mountedSpec`, and a password that is not kept. */
+/** Errors: `input.invalid` if the path is already mounted or a required password is not stored. */
 export async function mountVolume(action: MountAction, asked: Asked): Promise<Accepted> {
   const { engine, tools, signal } = asked
   const { wish } = await mountWish(engine, await tools.picture(signal), action, tools, signal)
@@ -106,14 +106,14 @@ export async function mountVolume(action: MountAction, asked: Asked): Promise<Ac
   }
 }
 
-/** POST /services/{id}/update. Errors: those of `unmountedSpec`. */
+/** Errors: `engine.notFound` if nothing is mounted at the target. */
 export async function unmountVolume(action: UnmountAction, asked: Asked): Promise<Accepted> {
   const { id, name, accepted } = await changeMounts(asked, action, (spec) =>
     unmountedSpec(spec, action.target),
   )
   return {
     ...accepted,
-    // The engine keeps the mount as it was, with a password that may be in it.
+    // Undo with a rollback, because Docker's previous spec has the original mount, including any password.
     undo: { kind: 'service.rollback', service: id },
     action: { ...action, service: name },
   }

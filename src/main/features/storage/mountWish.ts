@@ -1,5 +1,5 @@
-// What a volume that is to be mounted is made of. Where nothing is said, as it is already: so a node without it makes the same,
-// with a password that no screen has ever held.
+// Works out the driver and options of a volume to mount. If the action has none, the existing volume's are reused,
+// so that other nodes create the same volume and its password never reaches the renderer.
 import { z } from 'zod'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -35,7 +35,7 @@ const service = z.object({
   }),
 })
 
-/** Errors: a password that is not kept. */
+/** Errors: `input.invalid` if a required password is not stored. */
 export async function mountWish(
   engine: Engine,
   state: ClusterState,
@@ -55,7 +55,7 @@ export async function mountWish(
   return { wish: { ...given, ...there }, scene }
 }
 
-/** How the first service that says so has its nodes make it; null where none does. */
+/** Returns the driver and options from the first service that specifies any, or null. */
 export function asMounted(
   services: readonly unknown[],
   name: string,

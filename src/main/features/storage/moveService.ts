@@ -1,4 +1,4 @@
-// Gives a service another volume in place of the one that it mounts; nothing else of its spec changes.
+// Switches a service to another volume, without changing the rest of its spec.
 import { z } from 'zod'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -18,13 +18,13 @@ import type { VolumeWish } from './volumeVerbs.ts'
 export interface VolumeMove {
   readonly from: string
   readonly to: VolumeWish
-  /** Placement constraints in place of its own, where the new volume is on another node. */
+  /** Replaces the service's placement constraints, if the new volume is on another node. */
   readonly constraints?: readonly string[]
   /** Ids of the nodes that have the new volume, if they may differ from the old volume's. Default: those that meet `constraints`. */
   readonly nodeIds?: readonly string[]
 }
 
-/** Looks at the file of the service's stack before the move. @returns writes the move into it */
+/** Reads the stack's file before the move. Returns a function that writes the move to it. */
 export type FileKeeper = (
   engine: Engine,
   signal: AbortSignal,
@@ -41,7 +41,7 @@ export function moving(
     title: `Move ${name}`,
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
       let kept: Kept = { warnings: [] }
-      // Both outlive an attempt whose answer was lost.
+      // These survive a retry after a lost response.
       let keepFile: Awaited<ReturnType<FileKeeper>> | undefined
       let first: RawSpec | undefined
       try {
@@ -57,16 +57,19 @@ export function moving(
           kept = await keepFile([begun.value, movedSpec(begun.value, move)])
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-        return { state: 'skipped', detail: 'Someone removed it meanwhile' }
+        return { state: 'skipped', detail: 'The service has been removed' }
       }
       let ended: Sighting | null = null
       try {
         // A job may take hours, or need a service that is stopped until all services are moved.
         ended = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
       } finally {
-        kept.ended?.(ended?.state ?? 'detached', ended?.detail ?? 'It was not followed to its end')
+        kept.ended?.(
+          ended?.state ?? 'detached',
+          ended?.detail ?? 'Swarmdeck stopped watching before it finished',
+        )
       }
-      // Even if the update is unfinished, the service names the new volume now.
+      // Even if the update is unfinished, the spec already references the new volume.
       const changed =
         ended?.state === 'rolledBack'
           ? []
@@ -79,11 +82,11 @@ export function moving(
         return { state: 'done', detail: [ended.detail, ...kept.warnings].join('. ') }
       }
       if (ended.state === 'superseded') return { state: 'skipped', detail: ended.detail }
-      throw new AppError('engine.failed', `${name} does not run with the new volume. ${ended.detail}.`, {
+      throw new AppError('engine.failed', `${name} is not running with the new volume. ${ended.detail}.`, {
         hint:
           ended.state === 'rolledBack'
             ? `It uses ${move.from} again.`
-            : 'Look at that service: roll it back, or correct the new volume’s options.',
+            : 'Check the service, then roll it back or correct the new volume’s options.',
       })
     },
   }
@@ -168,7 +171,6 @@ const mountsVolume = (spec: RawSpec, volume: string): boolean =>
     ({ Type, Source }) => Type === 'volume' && Source === volume,
   )
 
-/** POST /services/{id}/update. */
 async function moveService(engine: Engine, id: string, move: VolumeMove, signal: AbortSignal): Promise<void> {
   await changeService(
     engine,

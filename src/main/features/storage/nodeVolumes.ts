@@ -1,4 +1,4 @@
-// The volumes of one engine, and its containers with the volumes and ports that they have.
+// Lists a node's volumes, and its containers with their volumes and ports.
 import { z } from 'zod'
 import type { NodeVolume } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -39,27 +39,26 @@ const containerRecord = z.object({
   Ports: list(z.object({ PublicPort: whole, Type: text })),
 })
 
-/** A node's volumes before their node is known. */
 export type EngineVolume = Omit<NodeVolume, 'nodeId' | 'hostname'> & {
   readonly name: string
-  /** `passwordMark` of its options; it stays in main, as the contract does not name it. */
+  /** A fingerprint of the volume's passwords. It is not in the contract, so it stays in the main process. */
   readonly passwordMark: string
-  /** Of a volume that the swarm keeps (CSI), which every manager lists; null for one of the node. */
+  /** Set for a cluster (CSI) volume, which every manager lists. Null for a node's own volume. */
   readonly clusterId: string | null
 }
 
 export interface EngineContainer {
   readonly id: string
   readonly name: string
-  /** The swarm service whose task it is, or null. */
+  /** Null for a standalone container. */
   readonly service: string | null
   readonly running: boolean
-  /** Ran, and does so no more: not one that was only created, or is paused. */
+  /** Exited or dead. False for a container that is only created or paused. */
   readonly ended: boolean
-  /** As it was asked for, and the id of what that was. */
+  /** The reference that the container was created with. `imageId` is what it resolved to. */
   readonly image: string
   readonly imageId: string
-  /** What it wrote beside its volumes; 0 where sizes were not asked for. */
+  /** The size of the writable layer, or 0 if sizes were not requested. */
   readonly sizeBytes: number
   /** Names and ids of the networks that it is attached to, or will be once it starts. */
   readonly networks: readonly string[]
@@ -67,11 +66,11 @@ export interface EngineContainer {
   readonly volumes: readonly string[]
   /** Paths in the container, by the name of an anonymous volume. Absent if it has none. */
   readonly anonymousTargets?: ReadonlyMap<string, string>
-  /** Published on the machine itself, as in `80/tcp`. */
+  /** Ports that are published on the node, such as `80/tcp`. */
   readonly ports: readonly string[]
 }
 
-/** GET /containers/json?all=true. @throws AppError as askJson */
+/** Includes stopped containers. */
 export async function engineContainers(
   engine: Engine,
   signal: AbortSignal,
@@ -101,16 +100,15 @@ export async function engineContainers(
         network?.NetworkID ?? '',
       ]),
       volumes: Mounts.flatMap((mount) => (mount.Type === 'volume' && mount.Name !== '' ? [mount.Name] : [])),
-      // One that is only exposed has no port outside.
+      // A port that is only exposed has no public port.
       ports: Ports.flatMap(({ PublicPort, Type }) => (PublicPort === 0 ? [] : [`${PublicPort}/${Type}`])),
     }
   })
 }
 
 /**
- * GET /volumes; with `sizes` GET /system/df, which counts every file.
- * @param containers of the same engine, where they are being asked for already
- * @throws AppError as askJson
+ * @param sizes also measure the volumes, which is slow because Docker scans every file
+ * @param containers lets the caller share a request that it has already started
  */
 export async function engineVolumes(
   engine: Engine,

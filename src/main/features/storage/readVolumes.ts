@@ -1,4 +1,4 @@
-// The volumes of every node, by name, told again after each node that answers.
+// Streams the volumes of all nodes, grouped by name, with an update after each node responds.
 import type { VolumesReading } from '../../../shared/model/volume.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -8,7 +8,7 @@ import { groupVolumes } from './groupVolumes.ts'
 import { engineVolumes } from './nodeVolumes.ts'
 import { serviceMounts, type ServiceMounts } from './serviceMounts.ts'
 
-/** Counting sizes may read a whole disk; milliseconds. */
+// Measuring sizes may scan a whole disk, so it gets a longer timeout.
 const patienceMs = 15_000
 const countingMs = 180_000
 
@@ -20,7 +20,7 @@ export interface ReadVolumesParts {
   readonly mounts?: ServiceMounts
 }
 
-/** Yields at once and after each node; ends with the last. Errors: what keeps the manager from answering. */
+/** Yields immediately, then after each node. Throws only if the manager cannot be read. */
 export async function* readVolumes(
   { engine, state, tools, mounts: known }: ReadVolumesParts,
   sized: boolean,

@@ -1,10 +1,10 @@
-// Options as the engine gets them: the password that the screen never had comes from the profile it is kept with.
+// Replaces the masked password in volume options with the password stored for the share profile.
 import { AppError } from '../../../shared/errors.ts'
 import { passwordPlace } from '../../../shared/storage/shareOptions.ts'
 import { passwordOption } from '../../../shared/storage/volumeOptions.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 
-/** Errors: `input.invalid` at `options` where a masked password has no kept one to go in its place. */
+/** Errors: `input.invalid` for `options` if the password is masked and none is stored. */
 export function realOptions(
   {
     options,
@@ -17,9 +17,9 @@ export function realOptions(
   if (!given.split(',').includes(mask)) return options
   const password = profile === undefined ? null : tools.sharePassword(profile)
   if (password === null) {
-    throw new AppError('input.invalid', 'The password of this share is not kept here.', {
+    throw new AppError('input.invalid', 'No password is saved for this share.', {
       field: 'options',
-      hint: 'Enter it again.',
+      hint: 'Enter the password again.',
     })
   }
   const o = given

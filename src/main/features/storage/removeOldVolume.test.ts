@@ -10,7 +10,7 @@ beforeAll(startFastClock)
 const signal = new AbortController().signal
 let stand: FakeEngine
 let mounted: string
-/** Of the one task's container that has the volume. */
+/** The state of the only container that uses the volume. */
 let container: { State: string; ExitCode: number; Error: string }
 let labels: Readonly<Record<string, string>>
 
@@ -53,52 +53,52 @@ describe('the old volume at the end of a migration', () => {
     return next.value
   }
 
-  it('goes with the ended containers that hold it', async () => {
+  it('is removed with its stopped containers', async () => {
     expect(await take()).toEqual({ state: 'done', detail: 'Removed' })
     expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
   })
 
-  it('stays where a service that was deployed again meanwhile mounts it', async () => {
+  it('is kept if a redeployed service mounts it again', async () => {
     mounted = 'old'
     await expect(take()).rejects.toMatchObject({
       code: 'volume.inUse',
-      message: 'old stays: app mounts it.',
+      message: 'old cannot be removed: app mounts it.',
     })
     expect(removed()).toEqual([])
   })
 })
 
-describe('a volume that a task’s container holds which does not run yet', () => {
+describe('a volume with a created but unstarted container', () => {
   beforeEach(() => {
     container = { State: 'created', ExitCode: 0, Error: '' }
   })
 
-  it('stays, also by force: the container is about to start', async () => {
+  it('is kept even with force, because the container is about to start', async () => {
     await expect(removeVolume(stand.engine, 'old', true, signal)).rejects.toMatchObject({
       code: 'volume.inUse',
-      message: 'old stays: containers use it (app.1).',
+      message: 'old cannot be removed: containers use it (app.1).',
     })
     expect(removed()).toEqual([])
   })
 
-  it('stays while it is copied, and goes by force once that has ended, whoever began it', async () => {
+  it('is kept during any copy, and can be force-removed afterward', async () => {
     container = { State: 'running', ExitCode: 0, Error: '' }
     labels = { 'swarmdeck.volume-copy': 'older' }
     await expect(removeVolume(stand.engine, 'old', true, signal)).rejects.toMatchObject({
-      message: 'old stays: it is being copied (app.1).',
+      message: 'old cannot be removed: it is being copied (app.1).',
     })
     container.State = 'exited'
     expect(await removeVolume(stand.engine, 'old', true, signal)).toBe(true)
     expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
   })
 
-  it('goes by force where starting it has failed, as with a share that cannot be mounted', async () => {
+  it('can be force-removed if the container failed to start', async () => {
     container = { State: 'created', ExitCode: 128, Error: 'failed to mount local volume' }
     expect(await removeVolume(stand.engine, 'old', true, signal)).toBe(true)
     expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
   })
 
-  it('goes by force where the program that would have started a copy was killed before', async () => {
+  it('can be force-removed if Swarmdeck crashed before starting the copy', async () => {
     labels = { 'swarmdeck.volume-copy': 'older' }
     expect(await removeVolume(stand.engine, 'old', true, signal)).toBe(true)
     expect(removed()).toEqual(['/containers/c1', '/volumes/old'])

@@ -1,4 +1,4 @@
-// The last step of a migration on each node: the old volume goes once the last container that had it has ended.
+// The last step of a migration: removes the old volume from a node once its last container has exited.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
@@ -19,19 +19,17 @@ export const removingOld = (
   title: `Remove ${volume} from ${node.hostname}`,
   async *take(cluster: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
     for (let attempt = 1; ; attempt += 1) {
-      // Each time: a stack that is deployed again meanwhile mounts it again, and its next task would find it empty.
+      // Check on every attempt, because a redeploy could mount the volume again and would then find it empty.
       const look = (engine: Engine, until: AbortSignal) => refuseMounted(engine, [volume], until)
       if ((yield* insist(cluster, signal, look)) === null) return { state: 'stopped' }
       try {
         const host = await tools.nodeHost(node.id, signal)
         const was = await removeVolume(await host.engine(signal), volume, true, signal)
-        return was
-          ? { state: 'done', detail: 'Removed' }
-          : { state: 'skipped', detail: 'It was gone already' }
+        return was ? { state: 'done', detail: 'Removed' } : { state: 'skipped', detail: 'Already removed' }
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
         if (!(error instanceof AppError) || error.code !== 'volume.inUse' || attempt === tries) throw error
-        yield { detail: 'Waiting for the last container that has it' }
+        yield { detail: 'Waiting for the last container to release it' }
       }
       await pause(againMs, signal)
     }

@@ -1,4 +1,4 @@
-// Removing volumes, each on its own node, where nothing uses them.
+// Removes unused volumes from their nodes.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
@@ -17,8 +17,8 @@ import { holdersOf, removeVolume, volumeOn } from './volumeVerbs.ts'
 export type RemoveVolumesAction = ActionOf<'volume.remove'>
 
 /**
- * Errors: `volume.inUse` at once where a service mounts one of them (its next task would make an empty one), unless
- * forced. What a running container has is never removed.
+ * Errors: `volume.inUse` if a service mounts one of the volumes, unless forced, because its next task would get an
+ * empty volume. A volume that a running container uses is never removed.
  */
 export async function removeVolumes(
   engine: Engine,
@@ -38,7 +38,7 @@ export async function removeVolumes(
       const was = await removeVolume(await host.engine(until), name, action.force, until)
       return was
         ? ({ state: 'done', detail: 'Removed' } as const)
-        : ({ state: 'skipped', detail: 'It was gone already' } as const)
+        : ({ state: 'skipped', detail: 'Already removed' } as const)
     },
   }))
   const [only] = wanted
@@ -57,7 +57,7 @@ export async function removeVolumes(
   }
 }
 
-/** GET /services. Errors: `volume.inUse` naming who mounts one of them. */
+/** Errors: `volume.inUse`, which names the services. */
 export async function refuseMounted(
   engine: Engine,
   names: readonly string[],
@@ -69,7 +69,7 @@ export async function refuseMounted(
     if (users.length > 0)
       throw new AppError(
         'volume.inUse',
-        `${name} stays: ${listed(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
+        `${name} cannot be removed: ${listed(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
         {
           details: { services: users },
         },
@@ -132,14 +132,14 @@ export async function previewRemove(
               'bad',
               `${listed(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
               action.force
-                ? 'Its next task makes an empty volume in its place.'
-                : 'So it stays: take it out of the service first.',
+                ? 'The next task will create an empty volume instead.'
+                : 'It will not be removed. Unmount it from the service first.',
             ),
           ]),
       ...busy.map((each) =>
         consequence(
           'bad',
-          `${each.name} on ${each.node.hostname} is in use and stays.`,
+          `${each.name} on ${each.node.hostname} is in use and will not be removed.`,
           listed(
             each.holders.map((holder) => holder.name),
             3,
@@ -151,7 +151,7 @@ export async function previewRemove(
         : [
             consequence(
               'bad',
-              `What is in ${own.length === 1 ? 'it' : `the ${own.length} of them`} is lost.`,
+              `The data in ${own.length === 1 ? 'the volume' : `${own.length} volumes`} will be lost.`,
               listed(
                 own.map(({ node }) => node.hostname),
                 6,
@@ -160,14 +160,22 @@ export async function previewRemove(
           ]),
       ...(shared.length === 0
         ? []
-        : [consequence('ok', 'What is on the share stays there.', 'Only the way to it goes.')]),
+        : [
+            consequence(
+              'ok',
+              'The files on the share are kept.',
+              'Only the volume that points to them is removed.',
+            ),
+          ]),
       ...(ended.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${counted(ended.length, 'ended container')} of tasks ${ended.length === 1 ? 'holds' : 'hold'} it.`,
-              action.force ? 'They go along, with their logs.' : 'So it stays, unless forced.',
+              `${counted(ended.length, 'stopped task container')} still ${ended.length === 1 ? 'uses' : 'use'} it.`,
+              action.force
+                ? 'These containers and their logs are removed too.'
+                : 'It is removed only if you force it.',
             ),
           ]),
       ...found.flatMap((each) =>
@@ -179,7 +187,7 @@ export async function previewRemove(
     commands: commandLine(action),
     confirm: `Remove ${what}`,
     destructive: true,
-    // What a node holds that could not be asked may be data, too.
+    // An unreachable node may have data too.
     typedName: own.length > 0 || reached.length < found.length ? what : null,
     note: 'Cannot be undone.',
   }

@@ -1,4 +1,4 @@
-// Which volumes the specs of services mount.
+// Finds the volumes that service specs mount.
 import { z } from 'zod'
 import type { VolumeService } from '../../../shared/model/volume.ts'
 import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
@@ -27,9 +27,9 @@ const serviceRecord = z.object({
   }),
 })
 
-/** With the `passwordMark` of its options, which stays in main. */
+/** Includes a password fingerprint, which stays in the main process. */
 export type MountingService = VolumeService & { readonly passwordMark: string }
-/** Services by the name of the volume they mount; one that mounts it twice is there twice. */
+/** Services by volume name. A service that mounts a volume twice is listed twice. */
 export type ServiceMounts = ReadonlyMap<string, readonly MountingService[]>
 
 interface VolumeMount {
@@ -37,7 +37,6 @@ interface VolumeMount {
   readonly by: MountingService
 }
 
-/** GET /services. */
 export const serviceMounts = async (engine: Engine, signal: AbortSignal): Promise<ServiceMounts> =>
   byVolume(await fromServices(engine, volumeMounts, signal))
 
@@ -49,7 +48,7 @@ export const byVolume = (mounts: readonly VolumeMount[]): ServiceMounts =>
     ]),
   )
 
-/** @param raw a service as the engine lists it */
+/** @param raw an item from GET /services */
 export function volumeMounts(raw: unknown): readonly VolumeMount[] {
   const { ID, Spec } = parseRecord(serviceRecord, raw, 'a service')
   return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap((given) => {

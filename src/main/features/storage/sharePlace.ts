@@ -1,4 +1,4 @@
-// Where volumes lie that are made of a share or a folder: two with other options may show the same files. Pure.
+// Compares the locations of share and bind volumes. Volumes with different options can point to the same files.
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 
 export interface MadeOf {
@@ -6,19 +6,19 @@ export interface MadeOf {
   readonly options: Readonly<Record<string, string>>
 }
 
-/** The same for two that surely show the same files; null for one whose files are its own and go with it. */
+/** Equal results mean the same files. Returns null if the volume stores its own data, which is deleted with it. */
 export function placeOf({ driver, options }: MadeOf): string | null {
   const kind = volumeKind(driver, options)
   const address = shareAddress(options)
   if (address === null || !['nfs', 'cifs', 'bind'].includes(kind)) return null
-  // `NAS:/srv//data/` is `nas:/srv/data`; a folder on a server may differ from another by its capitals alone.
+  // Normalize `NAS:/srv//data/` to `nas:/srv/data`. Only the server name is case-insensitive.
   const [, server = '', path = ''] = /^((?:\/\/)?[^/]*)(.*)$/.exec(address) ?? []
   return `${kind} ${server.toLowerCase()}${`${path}/`.replaceAll(/\/+/g, '/')}`
 }
 
 /**
- * How the place of `to` lies to that of `from`. `apart` is also said of one server under two names: only the node that
- * mounts both can tell then.
+ * Returns where `to` is relative to `from`. Two names for the same server count as `apart`, because only a node
+ * that mounts both can detect that.
  */
 export function placedTo(from: MadeOf, to: MadeOf): 'same' | 'within' | 'around' | 'apart' {
   const [old, next] = [placeOf(from), placeOf(to)]

@@ -23,7 +23,7 @@ describe('saved shares', () => {
     profiles = shareProfiles(database, new Secrets(database, safe, () => {}))
   })
 
-  it('keep the password apart, sealed, and never give it back', async () => {
+  it('store the password encrypted, and never list it', async () => {
     const saved = await profiles.save({ name: 'Team', share: cifs, password: 'hunter2' })
     expect(saved.password).toBe('saved')
     expect(JSON.stringify(profiles.list())).not.toContain('hunter2')
@@ -31,7 +31,7 @@ describe('saved shares', () => {
     expect(profiles.password(saved.id)).toBe('hunter2')
   })
 
-  it('keep the password where none is given, and forget it where it is empty', async () => {
+  it('keep the password if it is omitted, and delete it if it is empty', async () => {
     const { id } = await profiles.save({ name: 'Team', share: cifs, password: 'hunter2' })
     expect((await profiles.save({ id, name: 'Crew', share: cifs })).password).toBe('saved')
     expect(profiles.password(id)).toBe('hunter2')
@@ -39,7 +39,7 @@ describe('saved shares', () => {
     expect(profiles.password(id)).toBeNull()
   })
 
-  it('saved under a new name have the password of the one they were filled in from', async () => {
+  it('copy the password when saved under a new name', async () => {
     const { id } = await profiles.save({ name: 'Team', share: cifs, password: 'hunter2' })
     const crew = await profiles.save({ name: 'Crew', share: cifs, passwordOf: id })
     expect([crew.password, profiles.password(crew.id)]).toEqual(['saved', 'hunter2'])
@@ -47,7 +47,7 @@ describe('saved shares', () => {
     expect(profiles.password(crew.id)).toBe('hunter2')
   })
 
-  it('bear a name of their own', async () => {
+  it('must have unique names', async () => {
     await profiles.save({ name: 'Team', share: nfs })
     await expect(profiles.save({ name: 'team', share: nfs })).rejects.toMatchObject({
       code: 'object.name',
@@ -56,7 +56,7 @@ describe('saved shares', () => {
     expect(profiles.list()).toHaveLength(1)
   })
 
-  it('go with their password', async () => {
+  it('are removed together with their password', async () => {
     const { id } = await profiles.save({ name: 'Team', share: cifs, password: 'hunter2' })
     profiles.remove(id)
     expect(profiles.list()).toEqual([])

@@ -1,4 +1,4 @@
-// Shares with a name, to use again. Their passwords are sealed apart and never leave main but into a mount.
+// Saved network shares. Their passwords are encrypted separately, and leave the main process only in a mount.
 import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
@@ -10,8 +10,8 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 export interface ShareProfiles {
   list(): ShareProfile[]
   /**
-   * Without a password the kept one stays; an empty one is forgotten. @param passwordOf the profile that a new one was filled in
-   * from: without a password it has that one's. Errors: `object.name`, `engine.notFound`.
+   * An omitted password keeps the stored one, and an empty password deletes it. A new profile without a password
+   * copies it from the profile `passwordOf`. Errors: `object.name`, `engine.notFound`.
    */
   save(given: {
     readonly id?: string | undefined
@@ -21,7 +21,6 @@ export interface ShareProfiles {
     readonly passwordOf?: string | undefined
   }): Promise<ShareProfile>
   remove(id: string): void
-  /** The kept password; null where there is none. */
   password(id: string): string | null
 }
 
@@ -48,9 +47,9 @@ export function shareProfiles(database: DatabaseSync, secrets: Secrets): SharePr
       const known = rows()
       const before = known.find(({ id }) => id === given)
       if (given !== undefined && before === undefined)
-        throw new AppError('engine.notFound', 'This share was removed meanwhile.')
+        throw new AppError('engine.notFound', 'This share has been removed.')
       if (known.some((each) => each.id !== given && each.name.toLowerCase() === name.toLowerCase()))
-        throw new AppError('object.name', `There is a share called ${name} already.`, { field: 'name' })
+        throw new AppError('object.name', `A share named ${name} already exists.`, { field: 'name' })
       const id = given ?? randomUUID()
       const source = before ?? known.find((each) => each.id === passwordOf)
       const had = source !== undefined && profile(source).password !== 'none'

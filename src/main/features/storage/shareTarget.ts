@@ -33,7 +33,7 @@ const MAX_MISSING_LEVELS = 4
 const PORTMAPPER_PORT = 111
 
 /**
- * Resolves if the node can mount the share, and at once for options that are not a share's. It leaves nothing on the node.
+ * Resolves if the node can mount the share, or immediately if the volume is not a share. Leaves nothing on the node.
  * @returns whether it created the folder
  * @throws AppError `volume.mountFailed`, with a `ShareFix` in `details.fix` if one is known; `image.unresolved`; `timeout`
  */
@@ -50,9 +50,9 @@ export async function checkShareTarget(
   const refuse = (cause: string, extras = {}): AppError =>
     new AppError('volume.mountFailed', `${address} cannot be mounted: ${cause}.`, extras)
   const port = Number(mountOption(options, 'port')) || (kind === 'nfs' ? 2049 : 445)
-  // The kernel would wait minutes for a silent server.
+  // The kernel would wait minutes for an unresponsive server.
   if (!/udp|rdma/.test(mountOption(options, 'proto') ?? '') && (await isSilent(run, options, port)))
-    throw refuse(`${serverOf(options)} does not answer on port ${port}`)
+    throw refuse(`${serverOf(options)} is not responding on port ${port}`)
   const mounted = await run(options, 'true')
   if ('status' in mounted) return { created: false }
   const fix = mounted.outcome === 'no-such-export' ? await findShareFix(run, options) : null
@@ -94,7 +94,7 @@ export async function findShareFix(run: RunScript, options: Options): Promise<Sh
   return null
 }
 
-/** One clause, in lower case. */
+/** Returns a lowercase clause for use inside a sentence. */
 export const describeShareFix = (fix: ShareFix): string =>
   fix.kind === 'create-folder'
     ? `the folder “${fix.folder}” does not exist in ${fix.parent}`

@@ -1,4 +1,4 @@
-// An image with a shell for tests and copies: one that the cluster has already, so that nothing need be pulled.
+// Picks an image with a shell for share tests and copies, preferably one that needs no pull.
 import { z } from 'zod'
 import type { Engine } from '../../core/docker/engine.ts'
 import { askJson } from '../../core/docker/ask.ts'
@@ -6,11 +6,10 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { list, listOf, parseRecord } from '../../core/docker/fields.ts'
 
 const imageRecord = z.object({ RepoTags: list(z.string()) })
-/** Images that consist of little else than busybox. */
 const small = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
 const otherwise = 'busybox:stable'
 
-/** One that a service uses, else one of the connected engine (GET /images/json), else busybox of Docker Hub. */
+/** Prefers an image that a service uses, then one on the connected node, then BusyBox from Docker Hub. */
 export async function smallImage(engine: Engine, state: ClusterState, signal: AbortSignal): Promise<string> {
   const used = [...state.services.values()].map(({ image }) => image.replace(/@sha256:.*$/, ''))
   const inUse = used.find((image) => small.test(image))

@@ -1,4 +1,4 @@
-// The one way to stop a service for a while and start it again. It comes back on the nodes that hold its data.
+// All code that temporarily stops a service uses these steps, so that it restarts on the nodes with its data.
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
@@ -26,7 +26,7 @@ const STARTING_GRACE_MS = 10_000
 export interface StoppedService {
   readonly id: string
   readonly name: string
-  /** As they were. */
+  /** The replica count before the stop. */
   readonly replicas: number
   /** Its data is about to be copied to its nodes' disks, so it is pinned even if it has no local data yet. */
   readonly gainsLocalData?: boolean
@@ -34,7 +34,7 @@ export interface StoppedService {
 
 /**
  * Scales to 0 and pins the service in the same update, so it returns to its data no matter who starts it.
- * @param noted the journal from which the next start finishes the job after a crash
+ * @param journal lets Swarmdeck restart the service after a crash
  */
 export function stopping({ id, name, replicas, gainsLocalData }: StoppedService, noted: NotedTasks): Step {
   return {
@@ -49,13 +49,13 @@ export function stopping({ id, name, replicas, gainsLocalData }: StoppedService,
         }
         await changeService(engine, id, { apply }, until)
       }
-      // Before it is asked for: from then on it may be so.
+      // Write the journal entry first, because the request may take effect even if its response is lost.
       noted.note({ id, name, from: replicas, to: 0 })
       if ((yield* insist(tools, signal, stop)) === null) return { state: 'stopped' }
       const ended = yield* watch(tools, signal, followService(id, false))
       if (ended === null) return { state: 'stopped' }
       if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
-      throw new AppError('engine.failed', `${name} did not scale as asked. ${ended.detail}.`)
+      throw new AppError('engine.failed', `${name} could not be scaled to 0. ${ended.detail}.`)
     },
   }
 }
@@ -72,7 +72,7 @@ export function suspendRecovery(stops: readonly StoppedService[], noted: NotedTa
   }
 }
 
-/** Pins a service that is updated without being stopped. `startingAgain` removes the pin. */
+/** Pins a service that is updated without being stopped. `restartServicesStep` removes the pin. */
 export function holding(
   { id, name, gainsLocalData }: Omit<StoppedService, 'replicas'>,
   { pins }: NotedTasks,
@@ -110,10 +110,10 @@ async function findDataNodes(
   return tasks.some(({ isWanted, state }) => isWanted && state === 'running') ? [] : null
 }
 
-/** Runs however the other steps ended. Errors: those of `returnToNode`, after every service was tried. */
+/** Runs even if earlier steps failed. Tries every service before it throws the first error. */
 export function startingAgain(stops: readonly StoppedService[], noted: NotedTasks): Step {
   return {
-    title: 'Start what was stopped',
+    title: 'Restart stopped services',
     always: true,
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
       const again: string[] = []
@@ -129,7 +129,7 @@ export function startingAgain(stops: readonly StoppedService[], noted: NotedTask
           try {
             if ((yield* insist(tools, signal, start)) === null) return { state: 'stopped' }
           } catch (error) {
-            // Someone removed it meanwhile; the others are started all the same.
+            // A service that was removed in the meantime is not an error.
             if (!(error instanceof AppError) || error.code !== 'engine.notFound') {
               errors.push(error)
               continue
@@ -149,8 +149,8 @@ export function startingAgain(stops: readonly StoppedService[], noted: NotedTask
       }
       if (errors.length > 0) throw errors[0]
       return again.length === 0
-        ? { state: 'skipped', detail: 'Everything runs' }
-        : { state: 'done', detail: `${listed(again)} ${again.length === 1 ? 'runs' : 'run'} again` }
+        ? { state: 'skipped', detail: 'All services are running' }
+        : { state: 'done', detail: `${listed(again)} ${again.length === 1 ? 'is' : 'are'} running again` }
     },
   }
 }

@@ -1,4 +1,4 @@
-// What is where when a volume is about to be changed: on which nodes it is, which cannot be asked, which services mount it.
+// Finds the nodes that have a volume, the nodes that are unreachable, and the services that mount it.
 import { allNodes } from '../../../shared/actions/images.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -24,7 +24,7 @@ export interface VolumeScene {
 
 const patienceMs = 12_000
 
-/** The nodes by id or host name; `*` stands for all that are ready. Errors: `engine.notFound`. */
+/** Accepts IDs and hostnames, or `*` for all ready nodes. Errors: `engine.notFound`. */
 export function nodesOf(state: ClusterState, references: readonly string[]): SwarmNode[] {
   const all = [...state.nodes.values()]
   if (references.includes(allNodes)) return all.filter((node) => node.state === 'ready')
@@ -35,7 +35,6 @@ export function nodesOf(state: ClusterState, references: readonly string[]): Swa
   })
 }
 
-/** GET /services; over each node's link GET /volumes/{name} and its containers. */
 export async function volumeScene(
   engine: Engine,
   state: ClusterState,

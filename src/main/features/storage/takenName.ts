@@ -1,5 +1,5 @@
-// Whether the name of a migration’s new volume is free. An engine that has a volume of that name gives it to the tasks as it is,
-// whatever options they ask for.
+// Checks that the name of a migration's new volume is free. If a node already has a volume with that name, Docker
+// mounts it and ignores the requested options.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { listed } from '../../core/actions/consequence.ts'
@@ -13,10 +13,9 @@ export interface Place {
 const patienceMs = 12_000
 
 /**
- * Asks `nodes` for a volume of that name. Where nothing is copied and no options are asked for, one that is there is taken as it is:
- * that is the way back from a migration.
- * @returns the volume as it will be. Errors: `input.invalid` at `name` where one has another than `wish`, or any where it
- * is copied on; those of the links to nodes that are copied on.
+ * Returns the volume to use. With no copy and no options, an existing volume is reused, which is how a migration
+ * is undone. Errors: `input.invalid` for `name` if a node has the volume with other options, or if a node in
+ * `copiedOn` has it at all. Connection errors are thrown only for nodes in `copiedOn`.
  */
 export async function refuseTaken(
   wish: VolumeWish,
@@ -33,7 +32,7 @@ export async function refuseTaken(
         return there === null ? [] : [{ hostname, isCopied, there }]
       } catch (error) {
         signal.throwIfAborted()
-        // Lost since it was asked for the old one: as one that cannot be reached at all.
+        // Treat a node that has just dropped out like one that was unreachable from the start.
         if (isCopied || !(error instanceof AppError || limit.aborted)) throw error
         return []
       }
@@ -52,18 +51,18 @@ export async function refuseTaken(
 }
 
 const has = (hostnames: readonly string[]): string =>
-  `${listed(hostnames)} ${hostnames.length === 1 ? 'has' : 'have'}`
+  `${listed(hostnames)} already ${hostnames.length === 1 ? 'has' : 'have'}`
 
 const hasOther = (name: string, hostnames: readonly string[]): AppError =>
   new AppError(
     'input.invalid',
-    `${has(hostnames)} a volume ${name} with other options already: tasks there would use that one.`,
+    `${has(hostnames)} a volume named ${name} with different options, which tasks there would use.`,
     { field: 'name', hint: `Choose another name, or remove ${name} there first.` },
   )
 
 export const wouldMix = (name: string, hostnames: readonly string[]): AppError =>
   new AppError(
     'input.invalid',
-    `${has(hostnames)} a volume ${name} already: the copy would mix with what is in it.`,
+    `${has(hostnames)} a volume named ${name}, and the copy would mix with its data.`,
     { field: 'name', hint: 'Choose another name, or remove that volume first.' },
   )

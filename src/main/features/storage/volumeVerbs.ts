@@ -1,4 +1,4 @@
-// One volume on one engine: looked at, created, removed; and the ended containers of tasks that still hold it.
+// Engine API calls that inspect, create and remove a volume on one node.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -10,7 +10,7 @@ import { pause } from '../../../shared/util/pause.ts'
 export interface VolumeWish {
   readonly name: string
   readonly driver: string
-  /** With the real password where there is one. */
+  /** Contains the unmasked password, if any. */
   readonly options: Readonly<Record<string, string>>
   readonly labels: Readonly<Record<string, string>>
 }
@@ -26,7 +26,7 @@ const found = z.object({
 
 const pathOf = (name: string): string => `/volumes/${encodeURIComponent(name)}`
 
-/** GET /volumes/{name}; null where there is none. */
+/** Returns null if the volume does not exist. */
 export async function volumeOn(
   engine: Engine,
   name: string,
@@ -50,15 +50,14 @@ export const isSameVolume = (there: z.infer<typeof found>, wish: VolumeWish): bo
   Object.keys({ ...there.Options, ...wish.options }).every((key) => there.Options[key] === wish.options[key])
 
 /**
- * POST /volumes/create. An engine answers a name that is taken with the volume it has, whatever its options: so it is
- * asked first. Errors: `object.name` where another one has the name.
- * @returns false where the very same one was there
+ * Returns false if an identical volume already exists. Checks first, because Docker reports success for a taken
+ * name even if the options differ. Errors: `object.name` if they do.
  */
 export async function createVolume(engine: Engine, wish: VolumeWish, signal: AbortSignal): Promise<boolean> {
   const there = await volumeOn(engine, wish.name, signal)
   if (there !== null) {
     if (isSameVolume(there, wish)) return false
-    throw new AppError('object.name', `There is a volume ${wish.name} already, with other options.`, {
+    throw new AppError('object.name', `A volume named ${wish.name} already exists with different options.`, {
       hint: 'Choose another name, or migrate that volume.',
     })
   }
@@ -87,25 +86,22 @@ const container = z.object({
 export interface Holder {
   readonly id: string
   readonly name: string
-  /** Or about to: a task's container is made a moment before it is started. */
+  /** Also true for a container that was just created and is about to start. */
   readonly running: boolean
-  /** Of a task of a service, or of a copy that was cut off: nobody starts it again once it has ended. */
+  /** True for task and copy containers, which are never restarted after they exit. */
   readonly task: boolean
-  /** Of a copy that was begun from here. */
+  /** True if Swarmdeck created the container to copy a volume. */
   readonly copy: boolean
 }
 
 const start = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
 
-/** The program that makes the container of a copy starts it at once, unless it was killed in between; milliseconds. */
+/** Swarmdeck starts a copy container right after creating it, unless it crashes in between. */
 const startedWithinMs = 3000
 
-/**
- * GET /containers/{id}/json. Whether nothing will start one that was made and does not run: it was started in vain, or its
- * program is gone.
- */
+/** For a container in the `created` state: true if it failed to start, or if its creator has crashed. */
 async function staysDown(engine: Engine, id: string, isCopy: boolean, signal: AbortSignal): Promise<boolean> {
-  const about = 'a container that was made'
+  const about = 'a created container'
   const request = { method: 'GET', path: `/containers/${id}/json`, about } as const
   const look = async (): Promise<z.infer<typeof start>['State']> =>
     parseRecord(start, await engineRequest(engine, request, signal), about).State
@@ -116,15 +112,14 @@ async function staysDown(engine: Engine, id: string, isCopy: boolean, signal: Ab
     await pause(startedWithinMs, signal)
     return (await look()).Status === 'created'
   } catch (error) {
-    // Gone by now.
+    // The container was removed after it was listed.
     if (error instanceof AppError && error.code === 'engine.notFound') return true
     throw error
   }
 }
 
-/** GET /containers/json with the volume as its filter. */
 export async function holdersOf(engine: Engine, volume: string, signal: AbortSignal): Promise<Holder[]> {
-  const about = `what uses volume ${volume}`
+  const about = `the containers that use volume ${volume}`
   const answer = await engineRequest(
     engine,
     {
@@ -153,9 +148,8 @@ export async function holdersOf(engine: Engine, volume: string, signal: AbortSig
 }
 
 /**
- * DELETE /volumes/{name}. @param endedToo removes the ended containers of tasks that hold it first; nothing starts those
- * again, but their logs go. Errors: `volume.inUse` naming who has it.
- * @returns false where it was not there any more
+ * Returns false if the volume was already gone. Errors: `volume.inUse`, which names the containers.
+ * @param removeStopped first remove the stopped task containers that use it, which also deletes their logs
  */
 export async function removeVolume(
   engine: Engine,
@@ -171,7 +165,7 @@ export async function removeVolume(
     await absentIsFine(
       engineRequest(
         engine,
-        { method: 'DELETE', path: `/containers/${id}`, about: 'an ended container' },
+        { method: 'DELETE', path: `/containers/${id}`, about: 'a stopped container' },
         signal,
       ),
     )
@@ -191,15 +185,15 @@ function inUse(name: string, holders: readonly Holder[]): AppError {
   const what = isCopied
     ? 'it is being copied'
     : isEnded
-      ? 'ended containers of tasks still hold it'
+      ? 'stopped task containers still use it'
       : 'containers use it'
   return new AppError(
     'volume.inUse',
-    `${name} stays: ${what} (${names}${holders.length > 3 ? ', …' : ''}).`,
+    `${name} cannot be removed: ${what} (${names}${holders.length > 3 ? ', …' : ''}).`,
     {
-      // One that a cut-off migration has left ends by itself, too.
-      ...(isCopied ? { hint: 'Try again when that has ended.' } : {}),
-      ...(isEnded ? { hint: 'Remove it by force: the ended containers go along, with their logs.' } : {}),
+      // Even a copy left by an interrupted migration finishes on its own.
+      ...(isCopied ? { hint: 'Try again when the copy has finished.' } : {}),
+      ...(isEnded ? { hint: 'Force the removal to also delete the stopped containers and their logs.' } : {}),
       details: { containers: holders.map((each) => each.name) },
     },
   )

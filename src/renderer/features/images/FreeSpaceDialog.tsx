@@ -1,4 +1,4 @@
-// What goes from each node to free space, what stays and why: chosen here, and checked again on each node before it is cleaned.
+// Lets the user choose what to remove from each node, and shows what is kept and why.
 import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
@@ -73,7 +73,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
   const { setTitle } = control
   useEffect(() => {
     setTitle(title)
-    // The title alone decides; a new callback with the same title changes nothing.
+    // Run only when the title changes, not when the callback does.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [title])
 
@@ -98,8 +98,8 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
       }}
       intro={
         isLater
-          ? 'Each run removes the selected kinds of things. The list shows what a run would remove right now.'
-          : 'No running task needs any of this. An image that is needed again is pulled again.'
+          ? 'Each run removes the selected item types. The list shows what a run would remove right now.'
+          : 'No running task needs any of this. Removed images are pulled again when needed.'
       }
       commands={isLater ? commandLine(action('')) : commands}
       foldCommands
@@ -118,7 +118,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
           ? null
           : isReading
             ? readingWords(reading.nodes)
-            : `Counted ${countedAgo(reading, now)}. Each node is checked again just before it is cleaned.`
+            : `Measured ${countedAgo(reading, now)}. Each node is checked again just before it is cleaned.`
       }
       error={run.error ?? later.error ?? error}
     >
@@ -156,7 +156,7 @@ const sum = (all: readonly number[]): number => all.reduce((total, each) => tota
 const diskOf = ({ nodeId, diskUsed, diskTotal }: NodeFigures): Array<[string, Disk]> =>
   diskUsed === null || !diskTotal ? [] : [[nodeId, { used: diskUsed, total: diskTotal }]]
 
-/** How full the disks are; without an answer the list shows dashes. */
+/** Disk usage by node ID. The list shows a dash for a node without metrics. */
 function useDisks(connectionId: string): ReadonlyMap<string, Disk> {
   const client = useClient()
   const { wire } = useApi()
@@ -210,7 +210,7 @@ function Ticks({ reading, wish, isRule, onChange }: TicksProps) {
     }
   }, [reading, wish.keepHours])
   return (
-    <div className={classes.ticks}>
+    <div className={classes.options}>
       <SpaceChoices value={wish} found={every} isRule={isRule} onChange={onChange} />
     </div>
   )
@@ -236,7 +236,7 @@ function NodeList({ plans, missing, disks, left, onLeft, shown, onShow }: NodeLi
     <div className={classes.list}>
       <div className={classes.head}>
         <span>Node</span>
-        <span>Frees / Free afterwards</span>
+        <span>Freed / Free afterward</span>
       </div>
       <ul>
         {plans.map(({ nodeId, hostname, bytes }) => (
@@ -249,7 +249,7 @@ function NodeList({ plans, missing, disks, left, onLeft, shown, onShow }: NodeLi
             <button type="button" aria-pressed={nodeId === shown} onClick={() => onShow(nodeId)}>
               <b className={classes.name}>{hostname}</b>
               <DiskBar disk={disks.get(nodeId)} frees={left.has(nodeId) ? 0 : bytes} />
-              <b className={classes.figure}>{formatBytes(bytes)}</b>
+              <b className={classes.amount}>{formatBytes(bytes)}</b>
               <span className={classes.free}>
                 {freeWords(disks.get(nodeId), left.has(nodeId) ? 0 : bytes)}
               </span>
@@ -272,7 +272,7 @@ function NodeList({ plans, missing, disks, left, onLeft, shown, onShow }: NodeLi
 const freeWords = (disk: Disk | undefined, frees: number): string =>
   disk === undefined ? '' : formatBytes(Math.min(disk.total, disk.total - disk.used + frees))
 
-/** What is used, and the part of it that goes. */
+/** Shows disk usage, and highlights the part that will be freed. */
 function DiskBar({ disk, frees }: { readonly disk: Disk | undefined; readonly frees: number }) {
   if (disk === undefined)
     return (
@@ -285,7 +285,7 @@ function DiskBar({ disk, frees }: { readonly disk: Disk | undefined; readonly fr
   return (
     <span className={classes.bar} aria-hidden="true">
       <span style={{ width: `${used - goes}%` }} />
-      <span data-goes style={{ width: `${goes}%` }} />
+      <span data-freed style={{ width: `${goes}%` }} />
     </span>
   )
 }
@@ -348,10 +348,10 @@ function Items({ title, note, items, sign }: ItemsProps) {
   )
 }
 
-/** Its tag tells versions apart and must not be cut off. */
+/** Shortens the name so that the tag, which identifies the version, is not truncated. */
 const withoutRegistry = (name: string): string => name.replace(/^[^/]*[.:][^/]*\/(?=.)/, '')
 
-/** Containers in one line: their names tell little. */
+/** Groups containers into one row per reason, because their names are not useful. */
 function folded(items: readonly SpaceItem[]): readonly SpaceItem[] {
   const containers = items.filter(({ kind }) => kind === 'container')
   const rest = items
@@ -371,7 +371,7 @@ function folded(items: readonly SpaceItem[]): readonly SpaceItem[] {
     ...byWhy.map(([why, some]): SpaceItem => ({
       kind: 'container',
       id: why,
-      name: formatPlural(some.length, 'ended container'),
+      name: formatPlural(some.length, 'stopped container'),
       bytes: sum(some.map((each) => each.bytes)),
       why,
     })),

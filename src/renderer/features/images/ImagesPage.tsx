@@ -1,4 +1,4 @@
-// The images of every node that can be reached, one row each, and the way to free their space.
+// Lists the images on all reachable nodes.
 import { Button } from '@mantine/core'
 import { IconDownload, IconTrash } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
@@ -30,14 +30,14 @@ import { NodeCells } from './NodeCells.tsx'
 import { imageStatus, isRebuilt, registryOf, rollbackWords, usersOf } from './imageWords.ts'
 import { useImages, useNewerTags } from './useImages.ts'
 
-/** With what its registry has; undefined while that is not known. */
+/** `newer` is undefined until the registry has been checked. */
 type ImageRow = Image & { readonly newer: NewerTag | undefined }
 
 const idOf = ({ id }: Image): string => id
 const nameOf = ({ name }: Image): string => name
 const byName = { column: 'image', descending: false } as const
 const hasNewer = 'Newer'
-/** Of the services that use an image; the filter finds all. */
+/** Limits only the display. The filter still searches all services that use an image. */
 const mostLinked = 8
 const mostInTip = 40
 
@@ -154,7 +154,7 @@ function Foot({ reading, isReading, newer }: FootProps) {
             <RelativeTime at={asOf} suffix="ago" />
             {lookedUp !== undefined && (
               <>
-                ; newer versions looked up <RelativeTime at={lookedUp} suffix="ago" />
+                ; checked for updates <RelativeTime at={lookedUp} suffix="ago" />
               </>
             )}
           </>
@@ -186,12 +186,10 @@ const facets: ReadonlyArray<Facet<ImageRow>> = [
   { id: 'registry', label: 'Registry', kind: 'menu', of: registryOf },
 ]
 
-// The columns of the table of images.
-
 interface ColumnParts {
   readonly connectionId: string
   readonly nodes: readonly NodeReading[]
-  /** Names of the services that there are: what else uses an image is a container. */
+  /** Service names. Any other user of an image is a standalone container. */
   readonly services: ReadonlySet<string>
 }
 
@@ -213,7 +211,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
       width: 290,
       characters: ({ name, otherNames }) => imageLength(name) + (otherNames.length > 0 ? 4 : 0),
       hideable: false,
-      // Untagged ones come last.
+      // Untagged images sort last.
       sortBy: ({ name, tagged }) => (tagged ? name : null),
       text: ({ name, otherNames }) => [name, ...otherNames].join(' '),
       cell: ({ name, otherNames }) => (
@@ -290,18 +288,18 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
       priority: 3,
       sortBy: ({ createdAt }) => (createdAt === null ? null : -Date.parse(createdAt)),
       cell: ({ createdAt }) =>
-        createdAt === null ? <Dash label="not known" /> : <RelativeTime at={createdAt} />,
+        createdAt === null ? <Dash label="unknown" /> : <RelativeTime at={createdAt} />,
     },
   ]
 }
 
 function NewerVersion({ image }: { readonly image: ImageRow }) {
   const { newer } = image
-  if (newer === undefined) return <Dash label="not looked up" />
+  if (newer === undefined) return <Dash label="not checked" />
   if (newer.error !== null)
     return (
       <span title={newer.error.message} className={typography.faint}>
-        – {newer.error.code === 'registry.refused' ? 'needs a login' : 'not reached'}
+        – {newer.error.code === 'registry.refused' ? 'login required' : 'unreachable'}
       </span>
     )
   if (newer.tag !== null)

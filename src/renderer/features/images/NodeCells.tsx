@@ -1,11 +1,11 @@
-// On which nodes an image is: a cell each, in the same order in every row. Above twelve nodes the number alone.
+// Shows which nodes have an image, as one cell per node in a fixed order. Large clusters get only the count.
 import type { NodeReading } from '../../../shared/model/volume.ts'
 import { combLayout, hexagonPath } from '../../ui/hexagon.ts'
 import classes from './Images.module.css'
 
 export interface NodeCellsProps {
   readonly nodes: readonly NodeReading[]
-  /** By id. */
+  /** IDs of the nodes that have the image. */
   readonly on: ReadonlySet<string>
 }
 

@@ -1,4 +1,3 @@
-// Which image is pulled, and by which nodes.
 import { Checkbox, TextInput } from '@mantine/core'
 import { allNodes } from '../../../shared/actions/images.ts'
 import type { NodeReading } from '../../../shared/model/volume.ts'
@@ -10,7 +9,7 @@ import classes from './FreeSpace.module.css'
 
 export interface PullDialogProps {
   readonly connectionId: string
-  /** All that may be chosen; those that answered are ticked. */
+  /** Nodes that responded are selected by default. */
   readonly nodes: readonly NodeReading[]
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
@@ -42,7 +41,7 @@ export function PullDialog({ nodes, ...common }: PullDialogProps) {
         {...plainText}
         data-autofocus
       />
-      <Checkbox.Group label="On" {...form.field('chosen')}>
+      <Checkbox.Group label="Nodes" {...form.field('chosen')}>
         <div className={classes.choices}>
           {nodes.map(({ nodeId, hostname }) => (
             <Checkbox key={nodeId} value={nodeId} label={hostname} />

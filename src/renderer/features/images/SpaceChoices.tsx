@@ -9,7 +9,7 @@ const KINDS = [
   ['images', 'Unused images'],
   ['uncertain', 'Images of unknown use or origin'],
   ['buildCache', 'Build cache over a day old'],
-  ['containers', 'Ended containers of tasks'],
+  ['containers', 'Stopped task containers'],
   ['stopped', 'Other stopped containers'],
   ['networks', 'Unused networks'],
   ['volumes', 'Unused volumes'],
@@ -36,7 +36,7 @@ export function SpaceChoices({ value, found, isRule, onChange }: SpaceChoicesPro
   }
   return (
     <>
-      <div className={classes.tickRow} role="group" aria-label="What to remove">
+      <div className={classes.optionRow} role="group" aria-label="What to remove">
         {KINDS.filter(([kind]) => isOffered(kind)).map(([kind, label]) => (
           <Checkbox
             key={kind}

@@ -1,4 +1,4 @@
-// Images in words: how one stands, what needs it, which newer version there is. Pure.
+// Status and labels for the image list.
 import type { Image, ImageNeed, NewerTag } from '../../../shared/model/image.ts'
 import { remembered } from '../../../shared/util/remembered.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
@@ -6,7 +6,7 @@ import type { StatusAndWord } from '../../ui/status.ts'
 const needsOn = remembered((on: Image['on']): readonly ImageNeed[] => on.flatMap(({ needs }) => needs))
 const needsOf = ({ on }: Image): readonly ImageNeed[] => needsOn(on)
 
-/** `Kept` for what only a rollback needs. */
+/** `Kept` means that only a rollback needs the image. */
 export function imageStatus(image: Image): StatusAndWord {
   const needs = needsOf(image)
   if (needs.some(({ kind }) => kind !== 'previous')) return { status: 'ok', word: 'In use' }
@@ -14,14 +14,14 @@ export function imageStatus(image: Image): StatusAndWord {
   return { status: 'idle', word: image.tagged ? 'Unused' : 'Untagged' }
 }
 
-/** Services and containers that use it, each once. */
+/** Unique names of the services and containers that use the image. */
 export const usersOf = (image: Image): readonly string[] => usersIn(needsOf(image))
 
 const usersIn = remembered((needs: readonly ImageNeed[]) => [
   ...new Set(needs.filter(({ kind }) => kind !== 'previous').map(({ name }) => name)),
 ])
 
-/** `Rollback of shop_api`; null where none needs it. */
+/** For example, `Rollback of shop_api`. Null if no rollback needs the image. */
 export function rollbackWords(image: Image): string | null {
   const services = [
     ...new Set(needsOf(image).flatMap(({ kind, name }) => (kind === 'previous' ? [name] : []))),
@@ -29,18 +29,18 @@ export function rollbackWords(image: Image): string | null {
   return services.length === 0 ? null : `Rollback of ${services.join(', ')}`
 }
 
-/** As in `nginx:1.27`, without a digest: what registries are asked for. One that was built on a node is in none. */
+/** Returns tagged names such as `nginx:1.27`. Skips locally built images, which are in no registry. */
 export const lookedUp = (images: readonly Image[]): string[] =>
   images.filter(({ tagged, on }) => tagged && on.some(({ pulled }) => pulled)).map(({ name }) => name)
 
-/** Whether the registry gives another image for the same tag by now. */
+/** Whether the tag now points to a different image in the registry. */
 export const isRebuilt = (image: Image, newer: NewerTag | undefined): boolean => {
   const digest = newer?.digest ?? null
   const digests = image.on.flatMap(({ references }) => references.filter((each) => each.includes('@')))
   return digest !== null && digests.length > 0 && !digests.some((each) => each.endsWith(digest))
 }
 
-/** As in `docker.io`. */
+/** For example, `docker.io`. */
 export function registryOf({ name }: Pick<Image, 'name'>): string {
   const first = name.includes('/') ? name.slice(0, name.indexOf('/')) : ''
   return /[.:]/.test(first) || first === 'localhost' ? first : 'docker.io'

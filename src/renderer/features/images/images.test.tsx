@@ -1,4 +1,3 @@
-// The page of images, and what is chosen to free space.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -75,8 +74,8 @@ const newer = (part: Partial<NewerTag>): NewerTag => ({
   ...part,
 })
 
-describe('the page of images', () => {
-  it('says what each is used by, where it is, and which newer version there is', async () => {
+describe('the Images page', () => {
+  it('shows each image’s users, nodes and newer version', async () => {
     drawCluster(<ImagesPage />, {
       answers: {
         'images.read': () => [reading()],
@@ -96,7 +95,7 @@ describe('the page of images', () => {
     expect(await row('web:1.1')).toHaveTextContent(/In use.*shop_web/)
     expect(await row('web:1.2')).toHaveTextContent(/Kept.*Rollback of shop_web/)
     expect(await screen.findByText('1.3')).toBeVisible()
-    expect(screen.getByText(/needs a login/)).toBeVisible()
+    expect(screen.getByText(/login required/)).toBeVisible()
     expect(screen.getByText(/1 of 3 nodes could not be asked; their images are not shown/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
   })
@@ -125,7 +124,7 @@ describe('freeing space', () => {
     return { user, cluster, dialog }
   }
 
-  it('shows what goes and what stays, node by node, and runs what is ticked', async () => {
+  it('shows removed and kept items per node, and cleans the selected nodes', async () => {
     const { user, cluster, dialog } = await open()
     expect(await dialog.findByText('Free 400 MiB on 2 nodes?')).toBeVisible()
     const plan = dialog.getByRole('region', { name: 'Plan for n1' })
@@ -154,7 +153,7 @@ describe('freeing space', () => {
     ])
   })
 
-  it('removes volumes only where they are ticked and the word is typed', async () => {
+  it('removes volumes only if they are selected and confirmed by typing', async () => {
     const { user, cluster, dialog } = await open()
     const volumes = await dialog.findByRole('checkbox', { name: /Unused volumes/ })
     expect(volumes).not.toBeChecked()

@@ -1,4 +1,3 @@
-// The images of all nodes, and their newer versions.
 import { useCallback, useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { ImagesReading, NewerTag } from '../../../shared/model/image.ts'
@@ -9,10 +8,10 @@ import { useReading, type Reading } from '../../api/useReading.ts'
 import type { WireStatus } from '../../api/wireStatus.ts'
 import { lookedUp } from './imageWords.ts'
 
-/** Engines add up the disk space each time. */
+/** Long, because Docker recalculates disk usage on every request. */
 const everyMs = 5 * 60_000
 
-/** @param sizes counts volumes, too, which takes long: then nothing is read again by itself */
+/** @param sizes also measure volumes. This is slow, so it turns off automatic refresh. */
 export function useImages(connectionId: string, sizes = false): Reading<ImagesReading> {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => client.images.read({ connectionId, sizes }, { signal }),
@@ -21,7 +20,7 @@ export function useImages(connectionId: string, sizes = false): Reading<ImagesRe
   return useReading({ connectionId, read, changedBy: 'image.', everyMs: sizes ? null : everyMs })
 }
 
-/** By image; looked up once its nodes have answered, which the program does at most once a day. */
+/** By image name. Starts after all nodes have responded. The main process caches the results for a day. */
 export function useNewerTags(
   connectionId: string,
   reading: ImagesReading | null,
@@ -35,7 +34,7 @@ export function useNewerTags(
     const stop = new AbortController()
     const wanted = { connectionId, images: images.split('\n') }
     const open = (): AsyncIterable<NewerTag[]> => client.images.newer(wanted, { signal: stop.signal })
-    // The column keeps its dashes; the next reading tries again.
+    // On failure, the column keeps showing dashes until the next lookup.
     lookUp(wire, open, setFound, stop.signal).catch(() => {})
     return () => stop.abort()
   }, [client, wire, connectionId, images])

@@ -1,4 +1,4 @@
-// Mounts that tasks fail at: why in words, where, since when, and the engine's own text.
+// Lists failed mounts with an explanation and Docker's original error.
 import { Link } from 'react-router'
 import type { VolumeFailure } from '../../../shared/model/volume.ts'
 import { address } from '../../api/addresses.ts'
@@ -9,15 +9,14 @@ import classes from './Storage.module.css'
 
 export interface FailedMountsProps {
   readonly connectionId: string
-  /** With `volume` where they are of several. */
+  /** Set `volume` if the failures belong to different volumes. */
   readonly failures: ReadonlyArray<VolumeFailure & { readonly volume?: string }>
 }
 
-/** Nothing where none fails. */
 export function FailedMounts({ connectionId, failures }: FailedMountsProps) {
   if (failures.length === 0) return null
   return (
-    <Panel title="Mounts that fail" count={failures.length}>
+    <Panel title="Failed mounts" count={failures.length}>
       <ul className={classes.failures}>
         {failures.map(({ service, hostname, at, plain, engine, volume }) => (
           <li key={`${volume ?? ''} ${service} ${hostname ?? ''} ${at}`}>

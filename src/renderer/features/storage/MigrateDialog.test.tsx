@@ -39,7 +39,7 @@ const profiles = [
   { id: 'inner', name: 'Its folder', share: nfs('/srv/data/web', '4.2'), password: 'none' },
 ]
 
-it('a new name that a node has a volume of already is told at its field', async () => {
+it('shows a name conflict on the name field', async () => {
   const taken = 'node1 has a volume data-2 already: the copy would mix with what is in it.'
   drawCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
     answers: {
@@ -55,7 +55,7 @@ it('a new name that a node has a volume of already is told at its field', async 
   )
 })
 
-it('a share that is only mounted otherwise is not copied; a copy into itself is refused at its field', async () => {
+it('disables copying for the same share, and shows a nested copy error on its field', async () => {
   const refused = 'nas:/srv/data/web lies within nas:/srv/data: the copy would go into itself.'
   const asked: ActionInput[] = []
   const shared = { ...data, kind: 'nfs', on: [on('node1'), on('node2')] }
@@ -69,7 +69,7 @@ it('a share that is only mounted otherwise is not copied; a copy into itself is 
       },
     },
   })
-  const copy = screen.getByRole('checkbox', { name: 'Copy what is in it' })
+  const copy = screen.getByRole('checkbox', { name: 'Copy the data' })
   const choose = async (name: string): Promise<void> => {
     await userEvent.click(screen.getByRole('combobox', { name: 'Source' }))
     await userEvent.click(await screen.findByRole('option', { name }))
@@ -77,14 +77,14 @@ it('a share that is only mounted otherwise is not copied; a copy into itself is 
   await choose('The same, newer')
   expect(copy).not.toBeChecked()
   expect(copy).toBeDisabled()
-  expect(screen.getByText('Both lie in the same place: nothing is copied.')).toBeVisible()
-  expect(screen.queryByRole('textbox', { name: 'Image that copies' })).toBeNull()
+  expect(screen.getByText('Both volumes point to the same location, so nothing is copied.')).toBeVisible()
+  expect(screen.queryByRole('textbox', { name: 'Helper image for the copy' })).toBeNull()
   await waitFor(() => expect(asked.at(-1)).toMatchObject({ copy: false }))
 
   await choose('Its folder')
   expect(copy).toBeChecked()
-  // Both nodes have the same files: there is none to choose.
-  expect(screen.queryByRole('combobox', { name: /From the node/ })).toBeNull()
+  // Both nodes see the same files, so there is no source node to choose.
+  expect(screen.queryByRole('combobox', { name: /Copy from node/ })).toBeNull()
   await waitFor(() => expect(copy).toHaveAccessibleDescription(refused))
 })
 

@@ -1,4 +1,4 @@
-// Other options for what uses a volume: what the new one is made of, whether its contents come along, what goes.
+// Moves a volume's services to a new volume, optionally copying the data and removing the old volume.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -25,7 +25,7 @@ export function nextName(name: string): string {
   return `${stem}-${number === undefined ? 2 : Number(number) + 1}`
 }
 
-/** Without empty parts; null if it leaves the share. */
+/** Drops empty segments. Returns null for `.` or `..`, which could escape the share. */
 function folderPath(typed: string): string | null {
   const parts = typed.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
   return parts.some((part) => part === '.' || part === '..') ? null : parts.join('/')
@@ -78,7 +78,7 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
   }
   const nameFault =
     name.trim() === volume.name
-      ? 'The new volume needs another name.'
+      ? 'The new volume needs a different name.'
       : validateAction(action).errors?.['name']
   return (
     <DraftActionForm
@@ -103,14 +103,14 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
             <Select
               label="Source"
               data={[
-                { value: 'local', label: 'Each node’s own disk' },
+                { value: 'local', label: 'Local disk on each node' },
                 ...(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name })),
               ]}
               {...form.select('to')}
             />
           </div>
           {(profiles.data?.length ?? 0) === 0 && (
-            <p className={classes.words}>Save an NFS or CIFS share first to migrate to it.</p>
+            <p className={classes.description}>Save an NFS or CIFS share first to migrate to it.</p>
           )}
           {profile !== null && (
             <TextInput
@@ -125,8 +125,10 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
             <Checkbox label="Create the folder if it does not exist" {...form.checkbox('mayCreate')} />
           )}
           <Checkbox
-            label="Copy what is in it"
-            description={isInPlace ? 'Both lie in the same place: nothing is copied.' : undefined}
+            label="Copy the data"
+            description={
+              isInPlace ? 'Both volumes point to the same location, so nothing is copied.' : undefined
+            }
             error={refusal?.field === 'copy' ? refusal.message : undefined}
             {...form.checkbox('copy')}
             checked={copies}
@@ -136,13 +138,13 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
             <>
               {chooses && (
                 <Select
-                  label="From the node whose data is the right one"
+                  label="Copy from node"
                   data={volume.on.map(({ nodeId, hostname }) => ({ value: nodeId, label: hostname }))}
                   {...form.field('copyFrom')}
                 />
               )}
               <Checkbox label="Stop its services until the copy is done" {...form.checkbox('stopFirst')} />
-              <TextInput label="Image that copies" {...form.text('image')} spellCheck={false} />
+              <TextInput label="Helper image for the copy" {...form.text('image')} spellCheck={false} />
             </>
           )}
           <Checkbox label={`Remove ${volume.name} at the end`} {...form.checkbox('removeOld')} />

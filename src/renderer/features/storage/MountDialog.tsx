@@ -1,4 +1,4 @@
-// One more mount of a service that runs: which volume, of what, where in its containers.
+// Adds a volume mount to a running service.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { z } from 'zod'
@@ -18,14 +18,14 @@ import classes from './Storage.module.css'
 export interface MountDialogProps {
   readonly connectionId: string
   readonly control: DialogControl
-  /** Names to choose from where no `service` is given. */
+  /** The choices to offer if `service` is not set. */
   readonly services?: readonly string[]
   readonly service?: string
-  /** Which one; asked where left out. */
+  /** If omitted, the dialog asks for the volume. */
   readonly volume?: {
     readonly name: string
     readonly options: Readonly<Record<string, string>>
-    /** Whose kept password goes where the options hold a masked one. */
+    /** The share profile whose saved password replaces the masked password in `options`. */
     readonly profile?: string | undefined
   }
 }
@@ -75,7 +75,7 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
       action={action}
       onTitle={control.setTitle}
       onClose={control.close}
-      confirm={name === '' ? 'Mount it' : `Mount ${name}`}
+      confirm={name === '' ? 'Mount volume' : `Mount ${name}`}
       provisional={provisional}
       isReady={form.isValid}
     >
@@ -83,7 +83,7 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
         {given.service === undefined && (
           <Select
             label="Service"
-            placeholder="Choose one"
+            placeholder="Choose a service"
             data={[...services]}
             {...form.select('service')}
             value={service === '' ? null : service}
@@ -103,14 +103,19 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
             <Select
               label="Source"
               data={[
-                { value: asItIs, label: 'As it is, else local' },
+                { value: asItIs, label: 'Existing volume, or local' },
                 ...(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name })),
               ]}
               {...form.select('of')}
             />
           </div>
         )}
-        <TextInput label="In the container" placeholder="/data" {...form.text('target')} spellCheck={false} />
+        <TextInput
+          label="Path in the container"
+          placeholder="/data"
+          {...form.text('target')}
+          spellCheck={false}
+        />
         <Checkbox label="Read only" {...form.checkbox('readOnly')} />
       </div>
     </DraftActionForm>

@@ -1,4 +1,4 @@
-// A new volume: of an NFS or CIFS share, tried on every node before anything is saved, or of each node's own disk; then used.
+// Defines a local, NFS or CIFS volume. A share is tested on every node before it is saved or used.
 import { Button, TextInput, SegmentedControl, Select } from '@mantine/core'
 import { IconPlayerPlay, IconPlayerStop, IconDeviceFloppy } from '@tabler/icons-react'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
@@ -42,7 +42,7 @@ export function NewVolumePage() {
   const profiles = useQuery(shareProfilesQuery(useClient()))
   const profileId = search.get('profile')
   const profile = profiles.data?.find(({ id }) => id === profileId) ?? null
-  // A share that was named elsewhere, as while a stack is adapted, is filled in.
+  // Prefill the form from the URL, which other pages set, for example when a stack is adapted.
   const [typed, setTyped] = useState<Partial<ShareForm>>(() => {
     const named = shareAt(search.get('share') ?? '')
     return named === null ? {} : formOf(named)
@@ -112,8 +112,9 @@ export function NewVolumePage() {
                 />
               )}
               {isLocal ? (
-                <p className={classes.words}>
-                  Each node keeps its own on its disk: what a task writes on one, tasks on others do not see.
+                <p className={classes.description}>
+                  Each node stores a separate volume on its own disk. Tasks on different nodes do not share
+                  data.
                 </p>
               ) : (
                 <>
@@ -125,7 +126,7 @@ export function NewVolumePage() {
                     hasPassword={hasKept}
                   />
                   <div>
-                    <DisabledReason reason={share === null ? 'The share is not described yet' : owed}>
+                    <DisabledReason reason={share === null ? 'Enter the share’s details first' : owed}>
                       <Button
                         variant="default"
                         leftSection={<IconDeviceFloppy size={14} stroke={1.6} aria-hidden />}
@@ -166,15 +167,13 @@ export function NewVolumePage() {
   )
 }
 
-// A share gets a name, to be used again; its password is sealed and kept here.
-
 interface SaveShareDialogProps {
   readonly share: Share
-  /** Empty: the one kept with `profile` stays. */
+  /** If empty, the password saved with `profile` is kept. */
   readonly password: string
-  /** The one it was filled in from: saved under the same name, it is replaced. */
+  /** The profile that the form was loaded from. Saving under the same name replaces it. */
   readonly profile: ShareProfile | null
-  /** Why it may not work, as far as it was tried. */
+  /** Set if the share is untested or failed its test. */
   readonly doubt: string | null
   readonly control: DialogControl
   readonly onSaved: (profile: ShareProfile) => void
@@ -204,8 +203,8 @@ function SaveShareDialog(props: SaveShareDialogProps) {
     <ConfirmForm
       intro={`${doubt === null ? '' : `${doubt}. `}${
         share.kind === 'cifs' && share.user !== ''
-          ? `It includes the password. ${kept}`
-          : 'It can be chosen for the next volume, and for stacks.'
+          ? `The password is saved with the share. ${kept}`
+          : 'You can reuse a saved share for new volumes and stacks.'
       }`}
       confirm="Save share"
       onClose={control.close}
@@ -220,15 +219,13 @@ function SaveShareDialog(props: SaveShareDialogProps) {
   )
 }
 
-// A share is tried on every node before anything relies on it: begun, followed line by line, stopped.
-
 interface ShareTrialProps {
   readonly connectionId: string
   /** A test of another kind of share says nothing about this one. */
   readonly kind: ShareForm['kind']
-  /** Null while it is not described yet. */
+  /** Null until the form is valid. */
   readonly share: Share | null
-  /** As typed; empty: the one kept with `profile`. */
+  /** If empty, the password saved with `profile` is used. */
   readonly password: string
   readonly profile: string | undefined
   readonly run: ShareTestRun
@@ -242,7 +239,7 @@ function ShareTrial({ connectionId, kind, share, password, profile, run, onChang
   const found = useQuery(testImageQuery(client, connectionId))
   const image = typedImage ?? found.data?.image ?? ''
   const test = run.tried?.kind === kind ? run.test : null
-  const missing = share === null ? 'The share is not described yet' : image === '' ? 'Enter an image' : null
+  const missing = share === null ? 'Enter the share’s details first' : image === '' ? 'Enter an image' : null
   // A fix applies only to the share that was tested.
   const fix =
     test?.ended === true && JSON.stringify(run.tried) === JSON.stringify(share) ? test.fix : undefined
@@ -255,7 +252,7 @@ function ShareTrial({ connectionId, kind, share, password, profile, run, onChang
   }
   return (
     <Panel
-      title="Try it on every node"
+      title="Test the share"
       flush
       action={
         run.running ? (
@@ -284,20 +281,20 @@ function ShareTrial({ connectionId, kind, share, password, profile, run, onChang
       }
     >
       <div className={`${classes.form} ${classes.padded}`}>
-        <p className={classes.words}>
-          A short job mounts it on each node that takes tasks, writes, reads back, measures, and is removed.
-          Nothing is saved.
+        <p className={classes.description}>
+          A temporary job mounts the share on each active node, writes a test file, reads it back and measures
+          the speed. Nothing is saved.
         </p>
         <TextInput
           label="Image for the test"
-          description="Any with a shell that every node has or can pull."
+          description="Any image with a shell that every node has or can pull."
           value={image}
           onChange={(event) => setImage(event.currentTarget.value)}
           spellCheck={false}
         />
         {test !== null && (
-          <p role="status" className={classes.words}>
-            {run.stopped ? 'Stopped; what it made is being removed' : test.detail}.
+          <p role="status" className={classes.description}>
+            {run.stopped ? 'Stopped; cleaning up' : test.detail}.
           </p>
         )}
         {fix !== undefined && (
@@ -308,7 +305,7 @@ function ShareTrial({ connectionId, kind, share, password, profile, run, onChang
           </div>
         )}
         {run.error !== null && run.tried?.kind === kind && (
-          <ErrorNotice error={run.error} title="The test could not begin." />
+          <ErrorNotice error={run.error} title="The test could not start." />
         )}
       </div>
       {test !== null && <ShareTestTable test={test} stopped={run.stopped} />}

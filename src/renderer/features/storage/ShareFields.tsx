@@ -1,4 +1,4 @@
-// The fields of an NFS or CIFS share. The exports of a server are asked for on a node that has showmount.
+// Form fields for an NFS or CIFS share.
 import { Button, Checkbox, Input, PasswordInput, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { cifsVersions, nfsVersions } from '../../../shared/model/share.ts'
@@ -16,7 +16,7 @@ export interface ShareFieldsProps {
   readonly form: ShareForm
   readonly errors: FieldErrors
   readonly onChange: (part: Partial<ShareForm>) => void
-  /** A password is kept with the chosen profile: leaving the field empty uses it. */
+  /** The selected profile has a saved password, which is used if the field is empty. */
   readonly hasPassword: boolean
 }
 
@@ -34,7 +34,7 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
     <div className={classes.form}>
       <TextInput
         label="Server"
-        description={String.raw`Or paste a whole address: nas:/srv/data, \\nas\team, a URL or an fstab line.`}
+        description={String.raw`Or paste a full address: nas:/srv/data, \\nas\team, a URL or an fstab line.`}
         placeholder="10.0.0.5"
         {...text('server')}
         {...(typedAddress === null ? {} : { error: undefined, onBlur: () => onChange(typedAddress) })}
@@ -50,7 +50,7 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
           <Exports connectionId={connectionId} server={form.server} onChoose={(path) => onChange({ path })}>
             <TextInput
               label="Export"
-              description="With version 4 the path begins at the server’s root export."
+              description="With NFS 4, the path is relative to the server’s root export."
               placeholder="/srv/data"
               {...text('path')}
             />
@@ -62,10 +62,10 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
               value={form.nfsVersion}
               onChange={(value) => onChange({ nfsVersion: value ?? emptyShare.nfsVersion })}
             />
-            <Input.Wrapper label="When the server is away" labelElement="div">
+            <Input.Wrapper label="If the server is unreachable" labelElement="div">
               <SegmentedControl
                 fullWidth
-                aria-label="When the server is away"
+                aria-label="If the server is unreachable"
                 data={[
                   { value: 'hard', label: 'Wait (hard)' },
                   { value: 'soft', label: 'Fail (soft)' },
@@ -75,21 +75,21 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
               />
             </Input.Wrapper>
           </div>
-          <p className={classes.words}>
+          <p className={classes.description}>
             {form.retry === 'hard'
-              ? 'Programs wait until the server is back, and nothing is lost. A container that waits cannot be stopped meanwhile.'
-              : 'Programs get an error after a while. What was being written may be lost: for reading, not for databases.'}
+              ? 'Applications wait until the server is back, so no data is lost. A waiting container cannot be stopped.'
+              : 'Applications get an error after a timeout, and pending writes may be lost. Use this for reading, not for databases.'}
           </p>
         </>
       ) : (
         <>
           <TextInput label="Share" placeholder="team" {...text('share')} />
           <div className={classes.pair}>
-            <TextInput label="User" placeholder="as a guest" {...text('user')} />
+            <TextInput label="User" placeholder="Guest if empty" {...text('user')} />
             <PasswordInput
               label="Password"
               value={form.password}
-              placeholder={hasPassword ? 'the kept one' : ''}
+              placeholder={hasPassword ? 'Saved password' : ''}
               error={errors['password']}
               disabled={form.user === ''}
               onChange={(event) => onChange({ password: event.currentTarget.value })}
@@ -100,7 +100,7 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
             <TextInput label="Domain" {...text('domain')} />
             <Select
               label="Version"
-              data={[{ value: 'auto', label: 'Newest both speak' }, ...cifsVersions]}
+              data={[{ value: 'auto', label: 'Automatic' }, ...cifsVersions]}
               value={form.cifsVersion}
               onChange={(value) => onChange({ cifsVersion: value ?? 'auto' })}
             />
@@ -108,8 +108,8 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
         </>
       )}
       <TextInput
-        label="Further options"
-        description="As mount takes them, separated by commas."
+        label="Additional options"
+        description="Mount options, separated by commas."
         placeholder={form.kind === 'nfs' ? 'noatime,timeo=100' : 'uid=1000,file_mode=0640'}
         {...text('extra')}
       />
@@ -149,8 +149,8 @@ function Exports({ connectionId, server, onChoose, children }: ExportsProps) {
       {browse.isError && <ErrorNotice error={errorData(browse.error)} />}
       {found !== undefined && (
         <div className={classes.exports} role="group" aria-label="Exports of the server">
-          <span className={classes.words}>
-            {found.exports.length === 0 ? 'It exports nothing' : 'It exports'}, as {found.hostname} sees it:
+          <span className={classes.description}>
+            {found.exports.length === 0 ? 'No exports are' : 'Exports'} visible from {found.hostname}:
           </span>
           {found.exports.map(({ path, clients }) => (
             <div key={path} className={classes.buttons}>

@@ -1,4 +1,4 @@
-// How a share fares on each node: a line a node, the reason in words with the engine's own text beneath.
+// The result of a share test on each node, with an explanation and Docker's original error.
 import type { MountOutcome, ShareTest, ShareTestLine } from '../../../shared/model/share.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -21,7 +21,7 @@ const words: Readonly<Record<MountOutcome, StatusAndWord>> = {
   'no-such-server': { status: 'bad', word: 'Unknown server' },
   refused: { status: 'bad', word: 'Refused' },
   unreachable: { status: 'bad', word: 'No route' },
-  silent: { status: 'bad', word: 'No answer' },
+  silent: { status: 'bad', word: 'No response' },
   'wrong-version': { status: 'bad', word: 'Wrong version' },
   'wrong-options': { status: 'bad', word: 'Wrong option' },
   'no-client': { status: 'bad', word: 'Cannot mount' },
@@ -30,7 +30,7 @@ const words: Readonly<Record<MountOutcome, StatusAndWord>> = {
   'not-readable': { status: 'warn', word: 'Not readable' },
   damaged: { status: 'bad', word: 'Damaged' },
   'no-image': { status: 'bad', word: 'No image' },
-  'not-tried': { status: 'idle', word: 'Not tried' },
+  'not-tried': { status: 'idle', word: 'Not tested' },
   failed: { status: 'bad', word: 'Failed' },
 }
 
@@ -38,7 +38,7 @@ export function ShareTestTable({ test, stopped }: ShareTestTableProps) {
   return (
     <>
       <SimpleTable
-        scrollLabel="The test on each node"
+        scrollLabel="Test results by node"
         label="Test on each node"
         rows={test.lines}
         rowId={(line) => line.nodeId}
@@ -74,9 +74,9 @@ export function ShareTestTable({ test, stopped }: ShareTestTableProps) {
         ]}
       />
 
-      {test.error !== null && <ErrorNotice error={test.error} title="The test could not be done." />}
+      {test.error !== null && <ErrorNotice error={test.error} title="The test could not be completed." />}
       {test.leftBehind.map((each) => (
-        <p key={each} className={classes.words} style={{ padding: '4px 12px' }}>
+        <p key={each} className={classes.description} style={{ padding: '4px 12px' }}>
           <StatusWord status="warn">{each}.</StatusWord>
         </p>
       ))}

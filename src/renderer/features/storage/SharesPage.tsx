@@ -1,4 +1,4 @@
-// Shares that were saved, to make volumes of them again.
+// Lists the saved shares, which can be reused for new volumes.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useQuery, useQueryClient, useMutation } from '@tanstack/react-query'
@@ -25,9 +25,9 @@ import { kindWord } from './volumeWords.ts'
 
 const passwordWords: Readonly<Record<ShareProfile['password'], string>> = {
   none: 'none',
-  saved: 'kept, sealed',
-  session: 'kept until Swarmdeck ends',
-  missing: 'not kept any more',
+  saved: 'saved, encrypted',
+  session: 'saved until Swarmdeck exits',
+  missing: 'no longer saved',
 }
 
 export function SharesPage() {
@@ -65,7 +65,7 @@ export function SharesPage() {
               </Button>
             }
           >
-            Describe an NFS or CIFS share once, try it on every node, and make volumes of it for any stack.
+            Set up an NFS or CIFS share once, test it on every node, and use it for volumes in any stack.
           </EmptyState>
         ) : (
           <Panel title="Saved shares" count={profiles.data.length} flush>
@@ -132,8 +132,6 @@ function ShareTable({ profiles }: { readonly profiles: readonly ShareProfile[] }
   )
 }
 
-// Forgets a saved share with its password; volumes made of it stay.
-
 interface ForgetShareProps {
   readonly profile: ShareProfile
   readonly onClose: () => void
@@ -152,10 +150,10 @@ function ForgetShare({ profile: { id, name, password }, onClose, onForgotten }: 
   return (
     <ConfirmForm
       consequences={[
-        { tone: 'ok', text: 'Volumes made of it stay as they are.', detail: '' },
+        { tone: 'ok', text: 'Existing volumes that use this share are not affected.', detail: '' },
         ...(password === 'none'
           ? []
-          : [{ tone: 'warn', text: 'Its password is forgotten too.', detail: '' } as const]),
+          : [{ tone: 'warn', text: 'Its saved password is deleted too.', detail: '' } as const]),
       ]}
       confirm={`Forget ${name}`}
       onClose={onClose}

@@ -1,4 +1,4 @@
-// The volumes of every node that can be reached, by name.
+// Lists the volumes on all reachable nodes, grouped by name.
 import { Button } from '@mantine/core'
 import { IconPlus, IconRuler2 } from '@tabler/icons-react'
 import { useCallback, useMemo, useState } from 'react'
@@ -46,7 +46,7 @@ const facets: readonly Facet<Volume>[] = [
     kind: 'menu',
     of: (volume) => volumeStatus(volume).word,
     order: [
-      'No answer',
+      'No response',
       'Mount fails',
       'Low space',
       'Differs',
@@ -102,7 +102,7 @@ export function StoragePage() {
             loading={sizes && isReading}
             onClick={() => (sizes ? again() : setSizes(true))}
           >
-            {sizes ? 'Count again' : 'Count sizes'}
+            {sizes ? 'Measure again' : 'Measure sizes'}
           </Button>
           {isWhole && (
             <Button
@@ -126,7 +126,7 @@ export function StoragePage() {
             )
           }
         >
-          A volume keeps what a service writes. One made of an NFS or CIFS share is the same on every node.
+          A volume stores a service’s data. With an NFS or CIFS share, every node sees the same data.
         </EmptyState>
       }
     >
@@ -146,7 +146,7 @@ function Ticked({ volumes }: { readonly volumes: readonly Volume[] }) {
   const beyond = useStacksBlock()
   const blocked = useBlocked()
   const places = volumes.flatMap(({ name, on }) => on.map(({ nodeId }) => ({ node: nodeId, name })))
-  const reason = blocked ?? (places.length === 0 ? 'None of them is on a node that can be reached' : null)
+  const reason = blocked ?? (places.length === 0 ? 'None of these volumes is on a reachable node' : null)
   return (
     <>
       <DisabledReason reason={beyond ?? reason}>
@@ -174,8 +174,6 @@ function Ticked({ volumes }: { readonly volumes: readonly Volume[] }) {
 
 const nodesWords = (on: Volume['on']): string =>
   on.length <= 2 ? on.map(({ hostname }) => hostname).join(', ') : `${on.length} nodes`
-
-// The columns of the table of volumes.
 
 const spaceColumn: Column<Volume> = {
   id: 'space',
@@ -236,7 +234,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       cell: (volume) => {
         const source = sourceOf(volume)
         return source === null ? (
-          <Dash label="the node’s own disk" />
+          <Dash label="local disk" />
         ) : (
           <code className={typography.mono}>{source}</code>
         )
@@ -251,7 +249,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       text: ({ on }) => on.map(({ hostname }) => hostname).join(' '),
       cell: ({ on }) =>
         on.length === 0 ? (
-          <Dash label="on no node yet" />
+          <Dash label="not on any node yet" />
         ) : (
           <span title={on.map(({ hostname }) => hostname).join('\n')}>{nodesWords(on)}</span>
         ),
@@ -266,7 +264,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       cell: (volume) => {
         const services = [...new Set(volume.services.map(({ name }) => name))]
         const words = usersWords(volume)
-        if (words === '') return <Dash label="nobody" />
+        if (words === '') return <Dash label="unused" />
         if (services.length === 0) return <span title={words}>{words}</span>
         return (
           <span title={words}>
@@ -288,7 +286,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       priority: 3,
       hidden: !sized,
       sortBy: sizeBytes,
-      cell: (volume) => sizeWords(volume) ?? <Dash label="not counted" />,
+      cell: (volume) => sizeWords(volume) ?? <Dash label="not measured" />,
     },
     ...(hasSpace ? [spaceColumn] : []),
   ]

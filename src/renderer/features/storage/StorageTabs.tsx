@@ -1,4 +1,3 @@
-// The pages of Storage, as tabs beside the title.
 import { NavLink } from 'react-router'
 import { capital } from '../../../shared/text/words.ts'
 import { address } from '../../api/addresses.ts'
@@ -12,7 +11,7 @@ export function StorageTabs() {
     ({ health }) => health?.ongoing.find(({ kind }) => kind === 'notBackedUp')?.text,
   )
   return (
-    <nav className={classes.tabs} aria-label="Pages of the storage">
+    <nav className={classes.tabs} aria-label="Storage pages">
       <NavLink to={address.storage(connectionId)} end>
         Volumes
       </NavLink>

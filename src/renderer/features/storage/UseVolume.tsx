@@ -1,4 +1,4 @@
-// What becomes of a volume that was described: part of a stack, a mount of a service that runs, or made on chosen nodes.
+// The ways to use a new volume: add it to a stack file, mount it in a service, or create it on nodes.
 import { Button, Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import { z } from 'zod'
@@ -23,17 +23,16 @@ import classes from './Storage.module.css'
 type Options = Readonly<Record<string, string>>
 
 export interface UseVolumeProps {
-  /** Null while the share is not described yet. */
+  /** Null until the share form is valid. */
   readonly options: Options | null
-  /** Whose kept password goes where the options hold a masked one. */
+  /** The share profile whose saved password replaces the masked password in `options`. */
   readonly profile: string | undefined
-  /** As typed, for the variable of a stack’s file. */
+  /** The typed password, which becomes a stack variable. */
   readonly password: string
-  /** Why the share may not work, as far as it was tried. */
+  /** Set if the share is untested or failed its test. */
   readonly doubt?: string | null
-  /** What has to be done before it is used; null: nothing. */
+  /** Set if the share must be tested before it can be used. */
   readonly owed?: string | null
-  /** The user goes on without that. */
   readonly onWaive?: () => void
 }
 
@@ -64,24 +63,20 @@ export function UseVolume({
     options: options ?? {},
     profile,
     password,
-    missing: options === null ? 'The share is not described yet' : form.isValid ? owed : 'Give it a name',
+    missing:
+      options === null ? 'Enter the share’s details first' : form.isValid ? owed : 'Enter a volume name',
   }
   return (
-    <Panel title="Use it">
+    <Panel title="Use the volume">
       <div className={classes.form}>
-        <TextInput
-          label="Name of the volume"
-          placeholder="shop_data"
-          {...form.text('name')}
-          spellCheck={false}
-        />
+        <TextInput label="Volume name" placeholder="shop_data" {...form.text('name')} spellCheck={false} />
         <SegmentedControl aria-label="Where it is used" data={ways} {...form.field('way')} />
         {doubt !== null && (
-          <div className={classes.doubt}>
+          <div className={classes.warning}>
             <StatusWord status="warn">{doubt}</StatusWord>
             {owed !== null && (
               <Button size="compact-xs" variant="subtle" onClick={onWaive}>
-                Go on without a test
+                Continue without testing
               </Button>
             )}
           </div>
@@ -99,11 +94,9 @@ interface PartProps {
   readonly options: Options
   readonly profile: string | undefined
   readonly password: string
-  /** Why it cannot be used yet; null: it can. */
   readonly missing: string | null
 }
 
-/** With the entry in a stack’s file the nodes make the volume by themselves when a task starts there. */
 function InStack({
   name,
   options,
@@ -116,8 +109,8 @@ function InStack({
   const yaml = volumeYaml(name, options)
   return (
     <>
-      <p className={classes.words}>
-        It stands in the stack’s file, and each node makes it by itself when a task starts there.
+      <p className={classes.description}>
+        Declare the volume in the stack’s file. Each node creates it automatically when a task starts there.
       </p>
       {isDescribed && (
         <div className={classes.yamlBox}>
@@ -139,7 +132,7 @@ function InStack({
 function InService({ name, options, profile, missing }: PartProps) {
   const { connection, services } = useCluster()
   const blocked = useBlocked('cluster')
-  const none = services.length === 0 ? 'No service runs here yet' : null
+  const none = services.length === 0 ? 'This cluster has no services yet' : null
   const mount = () =>
     openDialog(`Mount ${name} in a service`, (control) => (
       <MountDialog
@@ -151,7 +144,7 @@ function InService({ name, options, profile, missing }: PartProps) {
     ))
   return (
     <>
-      <p className={classes.words}>A service that runs gets it as one more mount; its tasks restart.</p>
+      <p className={classes.description}>Mount the volume in an existing service. This restarts its tasks.</p>
       <div>
         <DisabledReason reason={blocked ?? missing ?? none}>
           <Button onClick={mount}>Mount in a service…</Button>
@@ -182,9 +175,11 @@ function OnNodes({ name, options, profile, missing }: PartProps) {
     })
   return (
     <>
-      <p className={classes.words}>It is made there now. Services and containers mount it by its name.</p>
+      <p className={classes.description}>
+        Create the volume now. Services and containers can then mount it by name.
+      </p>
       <fieldset className={classes.nodes}>
-        <legend className={classes.words}>On these nodes</legend>
+        <legend className={classes.description}>On these nodes</legend>
         {nodes.map(({ id, hostname }) => (
           <Checkbox key={id} label={hostname} checked={!left.has(id)} onChange={() => toggle(id)} />
         ))}

@@ -1,4 +1,4 @@
-// A volume's options side by side: a row a node, a column an option; what differs is marked and said.
+// Compares a volume's options across nodes, with one row per node and differences highlighted.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { Volume } from '../../../shared/model/volume.ts'
@@ -14,7 +14,7 @@ import classes from './Storage.module.css'
 export interface VolumeOnNodesProps {
   readonly connectionId: string
   readonly volume: Volume
-  /** Every node has answered or failed to. */
+  /** Every node has responded or failed. */
   readonly isWhole: boolean
   readonly counting: boolean
   readonly onCount: () => void
@@ -23,7 +23,7 @@ export interface VolumeOnNodesProps {
 export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount }: VolumeOnNodesProps) {
   const { on, differs } = volume
   const keys = [...new Set(on.flatMap(({ options }) => Object.keys(options)))].sort()
-  // A password stands among the mount options, where it is not shown.
+  // The masked password is part of the `o` option, so highlight that column if passwords differ.
   const highlight = (key: string) =>
     differs.includes(key) || (key === 'o' && differs.includes('password')) ? classes.differs : undefined
   const sized = on.some(({ sizeBytes }) => sizeBytes !== null)
@@ -35,7 +35,7 @@ export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount
       action={
         on.length > 0 && (
           <Button size="xs" variant="default" loading={counting} onClick={onCount}>
-            {sized ? 'Count again' : 'Count sizes'}
+            {sized ? 'Measure again' : 'Measure sizes'}
           </Button>
         )
       }
@@ -46,9 +46,7 @@ export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount
         rowId={(each) => each.nodeId}
         alignTop
         empty={
-          isWhole
-            ? 'Each node makes it when the first task that mounts it starts there.'
-            : 'The nodes are being read.'
+          isWhole ? 'Each node creates the volume when a task first mounts it there.' : 'Reading the nodes…'
         }
         columns={[
           {
@@ -69,20 +67,20 @@ export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount
               each.users.length === 0 ? (
                 <Dash label="none" />
               ) : (
-                `${each.users.filter(({ running }) => running).length} running, ${each.users.filter(({ running }) => !running).length} ended`
+                `${each.users.filter(({ running }) => running).length} running, ${each.users.filter(({ running }) => !running).length} stopped`
               ),
           },
           sized && {
             label: 'Size',
             align: 'right',
             render: (each) =>
-              each.sizeBytes === null ? <Dash label="not counted" /> : formatBytes(each.sizeBytes),
+              each.sizeBytes === null ? <Dash label="not measured" /> : formatBytes(each.sizeBytes),
           },
           {
             label: 'Created',
             align: 'right',
             render: (each) =>
-              each.createdAt === null ? <Dash label="not known" /> : <RelativeTime at={each.createdAt} />,
+              each.createdAt === null ? <Dash label="unknown" /> : <RelativeTime at={each.createdAt} />,
           },
         ]}
       />

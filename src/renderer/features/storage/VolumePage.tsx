@@ -1,4 +1,4 @@
-// One volume by name: on which nodes it is, with its options side by side, who uses it, which mounts fail.
+// A volume's details: its nodes and options, the services that use it, and failed mounts.
 import { Button } from '@mantine/core'
 import { IconArchive, IconArrowsRightLeft, IconStack2, IconTrash } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -51,7 +51,7 @@ export function VolumePage() {
           reference={name}
           list={{ to: address.storage(connectionId), name: 'volumes' }}
         >
-          No node that answered has it and no service mounts it. It may have been removed meanwhile.
+          No reachable node has this volume, and no service mounts it. It may have been removed.
         </NotFound>
         <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
       </Page>
@@ -92,7 +92,7 @@ export function VolumePage() {
   )
 }
 
-/** The same beside the list of volumes. */
+/** Shows the same details in the volume list's side pane. */
 export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
   const connectionId = useConnectionId()
   const [sizes, setSizes] = useState(false)
@@ -142,7 +142,7 @@ function Head({ connectionId, volume, isWhole }: PartProps & { readonly isWhole:
   const blocked = useBlocked() ?? (isWhole ? null : 'The nodes are still being read')
   const { status, word } = volumeStatus(volume)
   const { name, on } = volume
-  const nowhere = on.length === 0 ? 'No node that can be reached has it' : null
+  const nowhere = on.length === 0 ? 'No reachable node has this volume' : null
   const migrate = () =>
     openDialog(
       `Migrate ${name}`,
@@ -216,11 +216,11 @@ function Facts({ volume }: { readonly volume: Volume }) {
         { label: 'Kind', value: kindWord(volume.kind) },
         {
           label: 'Source',
-          value: source === null ? 'the node’s own disk' : <code className={typography.mono}>{source}</code>,
+          value: source === null ? 'local disk' : <code className={typography.mono}>{source}</code>,
         },
         {
           label: 'On',
-          value: volume.on.length === 0 ? 'no node that answered' : formatPlural(volume.on.length, 'node'),
+          value: volume.on.length === 0 ? 'no reachable node' : formatPlural(volume.on.length, 'node'),
         },
         {
           label: 'Mounted by',
@@ -234,8 +234,6 @@ function Facts({ volume }: { readonly volume: Volume }) {
     />
   )
 }
-
-// The services that mount a volume: where, how, with which options; each can be taken out.
 
 interface VolumeServicesProps {
   readonly connectionId: string
@@ -273,16 +271,16 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
         scrollLabel="How each service mounts it"
         rows={services}
         rowId={(service) => `${service.id} ${service.target}`}
-        empty="No service names it. Containers outside of services may use it all the same."
+        empty="No service mounts this volume. Standalone containers may still use it."
         columns={[
           {
             label: 'Service',
             render: (service) => <Link to={address.service(connectionId, service.name)}>{service.name}</Link>,
           },
-          { label: 'At', render: (service) => <code>{service.target}</code> },
+          { label: 'Path', render: (service) => <code>{service.target}</code> },
           { label: 'Access', render: (service) => (service.readOnly ? 'read only' : 'read and write') },
           {
-            label: 'Makes it with',
+            label: 'Options',
             render: (service) =>
               Object.keys(service.options).length === 0 ? (
                 <Dash label="no options" />

@@ -1,4 +1,4 @@
-// The form of a share, as typed, and what it says once read. Pure.
+// State and validation for the share form.
 import { share as shareSchema, sharePassword, type Share } from '../../../shared/model/share.ts'
 import { parseShareAddress } from '../../../shared/storage/parseShareAddress.ts'
 
@@ -37,7 +37,7 @@ export const formOf = (share: Share): ShareForm =>
     ? { ...emptyShare, ...share, nfsVersion: share.version }
     : { ...emptyShare, ...share, cifsVersion: share.version }
 
-/** The fields that a whole address fills in. Null if the text is not one. */
+/** Splits a full share address into form fields. Returns null if the text is not an address. */
 export function fieldsFromAddress(text: string): Partial<ShareForm> | null {
   const parsed = parseShareAddress(text)
   if (parsed === null) return null
@@ -49,7 +49,7 @@ export function fieldsFromAddress(text: string): Partial<ShareForm> | null {
 export type ReadShare =
   { readonly share: Share; readonly password: string } | { readonly errors: Readonly<Record<string, string>> }
 
-/** The share, or what is wrong by field. A local volume has none of it: `errors` is empty then. */
+/** Returns the share, or errors by field. A local volume has no share, and gets empty `errors`. */
 export function readShare(form: ShareForm): ReadShare {
   const { kind, server, path, share, user, domain, readOnly, retry, extra } = form
   if (kind === 'local') return { errors: {} }

@@ -1,4 +1,3 @@
-// What the pages of shares ask once and keep.
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../../shared/contract/index.ts'
 
@@ -10,7 +9,7 @@ export const shareProfilesQuery = (client: Client) =>
     queryFn: ({ signal }) => client.volumes.profiles({}, { signal }),
   })
 
-/** An image for tests and copies. */
+/** The default helper image for share tests and volume copies. */
 export const testImageQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: ['c', connectionId, 'small-image'],

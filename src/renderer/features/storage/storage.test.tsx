@@ -1,4 +1,3 @@
-// The pages of storage: volumes side by side, nodes that could not be asked, a share tried before it is used.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { Navigate, Route, Routes } from 'react-router'
@@ -65,8 +64,8 @@ const line = (part: Partial<ShareTestLine> = {}): ShareTestLine => ({
   ...part,
 })
 
-describe('the list of volumes', () => {
-  it('shows what answered, and names who did not with the way to mend it', async () => {
+describe('the volume list', () => {
+  it('lists unreachable nodes with a link to fix them', async () => {
     drawCluster(<StoragePage />, { answers: { 'volumes.read': () => [reading()] } })
     const note = await screen.findByText(/1 of 2 nodes could not be asked/)
     expect(note).toBeVisible()
@@ -79,7 +78,7 @@ describe('the list of volumes', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('says what keeps all of them from being read, and reads again when asked', async () => {
+  it('shows a read error and can retry', async () => {
     let asked = 0
     drawCluster(<StoragePage />, {
       answers: {
@@ -94,12 +93,12 @@ describe('the list of volumes', () => {
     await waitFor(() => expect(asked).toBeGreaterThan(1))
   })
 
-  it('teaches where there is none', async () => {
+  it('shows an empty state', async () => {
     drawCluster(<StoragePage />, { answers: { 'volumes.read': () => [reading({ nodes: [], volumes: [] })] } })
     expect(await screen.findByRole('heading', { name: 'No volumes' })).toBeVisible()
   })
 
-  it('keeps the rows of a whole reading until the next one is whole', () => {
+  it('keeps the previous rows until a refresh is complete', () => {
     const whole = reading()
     const partial = reading({ volumes: [], ended: false })
     expect(shown(whole, partial)).toBe(whole)
@@ -108,8 +107,8 @@ describe('the list of volumes', () => {
   })
 })
 
-describe('how a volume stands', () => {
-  it('is told by what is worst about it', () => {
+describe('volume labels', () => {
+  it('report the most severe problem', () => {
     expect(volumeStatus(volume()).word).toBe('Differs')
     expect(volumeTrouble(volume())).toBe('The mount options differ between its nodes')
     const failing = volume({
@@ -128,18 +127,18 @@ describe('how a volume stands', () => {
     expect(volumeStatus(volume({ differs: [] })).word).toBe('Unused')
     expect(volumeTrouble(volume({ differs: ['password'] }))).toBe('The password differs between its nodes')
     expect(volumeTrouble(volume({ differs: [], drifted: ['password'] }))).toBe(
-      'A service asks for another password than a node made it with',
+      'A service specifies a different password than the volume was created with',
     )
   })
 
-  it('and a hung or nearly full share is marked', () => {
+  it('flag a hung or nearly full share', () => {
     const statusOf = (part: Partial<Volume>) => volumeStatus(volume({ differs: [], ...part })).status
     expect(statusOf({ shareProblem: 'port 2049 does not answer' })).toBe('bad')
     expect(statusOf({ space: { totalBytes: 100, freeBytes: 5 } })).toBe('warn')
     expect(statusOf({ space: { totalBytes: 100, freeBytes: 50 } })).toBe('idle')
   })
 
-  it('and a migration offers the next name', () => {
+  it('suggest the next name for a migration', () => {
     expect(nextName('data')).toBe('data-2')
     expect(nextName('data-2')).toBe('data-3')
   })
@@ -174,11 +173,11 @@ describe('a new volume', () => {
     await userEvent.type(screen.getByRole('textbox', { name: 'Export' }), '/srv/site')
   }
 
-  it('is tried on every node, each with its figures or its reason and the engine’s own words', async () => {
+  it('is tested on every node, with metrics or an explanation and Docker’s error', async () => {
     drawCluster(<NewVolumePage />, { answers })
     await screen.findByDisplayValue('busybox:1.36')
     expect(screen.getByRole('button', { name: 'Test on every node' })).toHaveAccessibleDescription(
-      'The share is not described yet',
+      'Enter the share’s details first',
     )
     await describeShare()
     await userEvent.click(screen.getByRole('button', { name: 'Test on every node' }))
@@ -198,26 +197,26 @@ describe('a new volume', () => {
     await userEvent.type(screen.getByRole('textbox', { name: 'Share' }), 'team')
     await userEvent.type(screen.getByRole('textbox', { name: 'User' }), 'web')
     await userEvent.type(screen.getByLabelText('Password'), 'hunter2')
-    await userEvent.type(screen.getByRole('textbox', { name: 'Name of the volume' }), 'team')
+    await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'team')
     expect(screen.getByLabelText('Entry for a stack’s file')).toHaveTextContent('password=${SHARE_PASSWORD}')
     await userEvent.click(screen.getByRole('radio', { name: 'On nodes' }))
     expect(screen.getByRole('group', { name: 'Docker command' })).toHaveTextContent('password=…')
     expect(document.body.textContent).not.toContain('hunter2')
   })
 
-  it('is neither saved nor used before it was tried, unless the user goes on without that', async () => {
+  it('cannot be saved or used until the test is run or skipped', async () => {
     drawCluster(<NewVolumePage />, { answers })
     await describeShare()
-    await userEvent.type(screen.getByRole('textbox', { name: 'Name of the volume' }), 'site')
+    await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'site')
     const ways = () =>
       ['Save this share…', 'Use in a stack…'].map((name) => screen.getByRole('button', { name }))
     for (const each of ways()) expect(each).toHaveAccessibleDescription('Test it on every node first')
-    await userEvent.click(screen.getByRole('button', { name: 'Go on without a test' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Continue without testing' }))
     for (const each of ways()) expect(each).not.toHaveAccessibleDescription()
-    expect(screen.getByText('Not tried on the nodes yet')).toBeVisible()
+    expect(screen.getByText('Not tested on the nodes yet')).toBeVisible()
   })
 
-  it('is filled in where its address was typed elsewhere', async () => {
+  it('is prefilled from an address in the URL', async () => {
     drawCluster(
       <Routes>
         <Route path="/new" element={<NewVolumePage />} />
@@ -239,7 +238,7 @@ describe('a new volume', () => {
       Server: 'files',
       Share: 'team',
       User: 'web',
-      'Further options': 'uid=1000',
+      'Additional options': 'uid=1000',
     }))
       expect(field(name)).toHaveValue(value)
     await userEvent.type(field('Server'), ':/a')
@@ -267,7 +266,7 @@ describe('a new volume', () => {
     expect(inputs[0]).not.toHaveProperty('createFolder')
   })
 
-  it('is not tried through a read-only connection', async () => {
+  it('cannot be tested over a read-only connection', async () => {
     drawCluster(<NewVolumePage />, { answers, picture: { connection: connection({ readOnly: true }) } })
     await describeShare()
     expect(screen.getByRole('button', { name: 'Test on every node' })).toHaveAccessibleDescription(
@@ -276,7 +275,7 @@ describe('a new volume', () => {
   })
 })
 
-it('saved shares say where their password is, and are forgotten after a question', async () => {
+it('a saved share shows its password status, and can be forgotten after confirmation', async () => {
   const share = {
     kind: 'cifs',
     server: 'files',
@@ -300,7 +299,7 @@ it('saved shares say where their password is, and are forgotten after a question
   )
   const row = await screen.findByRole('row', { name: /Team files/ })
   expect(row).toHaveTextContent('//files/team')
-  expect(row).toHaveTextContent('kept until Swarmdeck ends')
+  expect(row).toHaveTextContent('saved until Swarmdeck exits')
   await userEvent.click(screen.getByRole('button', { name: 'Forget Team files' }))
   await userEvent.click(
     within(await screen.findByRole('dialog')).getByRole('button', { name: 'Forget Team files' }),

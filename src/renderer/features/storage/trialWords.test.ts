@@ -1,4 +1,3 @@
-// What stands beside the buttons that rely on a share.
 import { expect, it } from 'vitest'
 import type { MountOutcome, Share, ShareTest } from '../../../shared/model/share.ts'
 import { unproven } from './trialWords.ts'
@@ -31,21 +30,21 @@ const test = (...outcomes: MountOutcome[]): ShareTest => ({
 const after = (...outcomes: MountOutcome[]): string | null =>
   unproven(share, { tried: share, test: test(...outcomes), running: false })
 
-it('a share that works on every node needs no words, nor one that is being tried', () => {
+it('has no warning for a working share or during a test', () => {
   expect(after('ok', 'read-only')).toBeNull()
   expect(unproven(share, { tried: null, test: null, running: true })).toBeNull()
 })
 
-it('one that was never tried as it is now is told as such', () => {
-  expect(unproven(share, { tried: null, test: null, running: false })).toBe('Not tried on the nodes yet')
+it('warns if the current settings have not been tested', () => {
+  expect(unproven(share, { tried: null, test: null, running: false })).toBe('Not tested on the nodes yet')
   const changed = { ...share, path: '/other' }
   expect(unproven(changed, { tried: share, test: test('ok'), running: false })).toBe(
-    'Not tried on the nodes yet',
+    'Not tested on the nodes yet',
   )
 })
 
-it('one that fails says where', () => {
+it('names the nodes on which the share fails', () => {
   expect(after('ok', 'denied')).toBe('It fails on node2')
   expect(after('ok', 'denied', 'silent', 'silent')).toBe('It fails on 3 nodes')
-  expect(after('denied', 'denied')).toBe('It works on no node')
+  expect(after('denied', 'denied')).toBe('It does not work on any node')
 })

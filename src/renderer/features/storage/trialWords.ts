@@ -1,8 +1,8 @@
-// Whether a share may be relied on, as far as it was tried: said where it is saved and used.
+// The warning shown before an untested or failing share is saved or used.
 import type { MountOutcome, Share } from '../../../shared/model/share.ts'
 import type { ShareTestRun } from './useShareTest.ts'
 
-export const untried = 'Not tried on the nodes yet'
+export const untried = 'Not tested on the nodes yet'
 
 const fit: ReadonlySet<MountOutcome | null> = new Set([
   'ok',
@@ -12,7 +12,7 @@ const fit: ReadonlySet<MountOutcome | null> = new Set([
   'not-tried',
 ])
 
-/** Null where there is nothing to say: it is not described yet, is being tried, or works on every node. */
+/** Returns null if the form is incomplete, a test is running, or the share works on every node. */
 export function unproven(
   share: Share | null,
   { test, tried, running }: Pick<ShareTestRun, 'test' | 'tried' | 'running'>,
@@ -22,6 +22,6 @@ export function unproven(
   if (!isThis || test === null || !test.ended || test.error !== null) return untried
   const bad = test.lines.filter(({ outcome }) => !fit.has(outcome)).map(({ hostname }) => hostname)
   if (bad.length === 0) return null
-  if (bad.length === test.lines.length) return 'It works on no node'
+  if (bad.length === test.lines.length) return 'It does not work on any node'
   return bad.length > 2 ? `It fails on ${bad.length} nodes` : `It fails on ${bad.join(' and ')}`
 }

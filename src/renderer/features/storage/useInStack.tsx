@@ -1,4 +1,4 @@
-// A volume goes into a stack's file: of which stack, in which of its services; then the editor opens with both put in.
+// Asks for a stack and a service, then opens the stack editor with the volume and its mount added.
 import { Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from 'react-router'
@@ -13,10 +13,10 @@ import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stac
 import { draftKey, keepDraft } from '../stacks/editor/stackDraft.ts'
 import classes from './Storage.module.css'
 
-/** Stacks by name, each with its services as its file calls them. */
+/** Service names, without the stack prefix, by stack. */
 type Stacks = ReadonlyMap<string, readonly string[]>
 
-/** Answers a function that asks where the volume goes and opens the editor there. */
+/** Returns a function that opens the dialog. */
 export function useInStack(connectionId: string): (volume: VolumeForFile) => void {
   const services = useClusterSelect((picture) => picture.services)
   return (volume) => {
@@ -63,7 +63,7 @@ function UseInStack({ connectionId, volume, stacks, control }: UseInStackProps) 
     <ConfirmForm
       onClose={control.close}
       onConfirm={() => form.submit(open)}
-      intro="The editor opens with the volume in the stack’s file. Nothing changes before you deploy it."
+      intro="The editor opens with the volume in the stack’s file. Nothing changes until you deploy it."
       confirm="Open the editor"
       busy={form.isPending}
       waiting={mounts && !path.success}
@@ -93,7 +93,7 @@ function UseInStack({ connectionId, volume, stacks, control }: UseInStackProps) 
         )}
         {mounts && (
           <TextInput
-            label="In the container"
+            label="Path in the container"
             {...form.text('target')}
             error={path.success ? undefined : path.error.issues[0]?.message}
             spellCheck={false}

@@ -1,4 +1,4 @@
-// A test of a share under way: begun, followed line by line, stopped; leaving the page stops it too.
+// Runs a share test and streams its progress. Leaving the page stops the test.
 import { useCallback, useEffect, useRef, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Share, ShareTest } from '../../../shared/model/share.ts'
@@ -6,11 +6,10 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 
 export interface ShareTestRun {
-  /** What the test is, or was, of. */
   readonly tried: Share | null
   readonly test: ShareTest | null
   readonly running: boolean
-  /** What was stopped by hand has lines that never end. */
+  /** True if the user stopped the test, in which case some nodes never get a result. */
   readonly stopped: boolean
   readonly error: AppErrorData | null
   readonly begin: (given: {

@@ -1,4 +1,4 @@
-// From a described volume to where it is used: a stack's file, a service that runs; and the mounts of a stack that fail.
+// Using a volume in a stack file or a service, and showing a stack's failed mounts.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { parse } from 'yaml'
@@ -28,12 +28,12 @@ beforeEach(() => {
 const fileOf = (stack: string | null): unknown =>
   parse(readDraft(draftKey('c1', stack))?.source.files[0]?.text ?? '')
 
-it('a volume opens the editor of a stack with its entry and its mount in the file', async () => {
+it('opens the stack editor with the volume and its mount added', async () => {
   const drawn = drawCluster(<UseVolume options={nfs} profile={undefined} password="" />, {
     answers,
     picture: { services: [web] },
   })
-  await userEvent.type(screen.getByRole('textbox', { name: 'Name of the volume' }), 'site')
+  await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'site')
   await userEvent.click(screen.getByRole('button', { name: 'Use in a stack…' }))
   const dialog = within(await screen.findByRole('dialog'))
   await userEvent.click(dialog.getByRole('combobox', { name: 'Stack' }))
@@ -48,7 +48,7 @@ it('a volume opens the editor of a stack with its entry and its mount in the fil
   })
 })
 
-it('a service that runs gets one more mount, and loses one, each after a question', async () => {
+it('previews adding and removing a service’s mount', async () => {
   const Mounts = [{ Type: 'volume', Source: 'site', Target: '/www' }]
   const raw = { Spec: { TaskTemplate: { ContainerSpec: { Mounts } } } }
   const drawn = drawCluster(<ServiceMounts connectionId="c1" service="shop_web" raw={raw} />, {
@@ -58,7 +58,7 @@ it('a service that runs gets one more mount, and loses one, each after a questio
   await userEvent.click(screen.getByRole('button', { name: 'Mount a volume…' }))
   const dialog = within(await screen.findByRole('dialog'))
   await userEvent.type(dialog.getByRole('textbox', { name: 'Volume' }), 'data')
-  await userEvent.type(dialog.getByRole('textbox', { name: 'In the container' }), '/data')
+  await userEvent.type(dialog.getByRole('textbox', { name: 'Path in the container' }), '/data')
   await waitFor(() =>
     expect(drawn.inputsOf('actions.preview').at(-1)).toMatchObject({
       action: { kind: 'volume.mount', service: 'shop_web', name: 'data', target: '/data' },
@@ -73,7 +73,7 @@ it('a service that runs gets one more mount, and loses one, each after a questio
   )
 })
 
-it('a stack names the mounts that its tasks fail at, and asks only while something is not as asked', async () => {
+it('shows a stack’s failed mounts, and fetches them only if a service is unhealthy', async () => {
   const failure = {
     volume: 'shop_site',
     service: 'shop_web',

@@ -1,4 +1,4 @@
-// Volumes in words: how one stands, what it is made of, where it is. Pure.
+// Status and labels for volumes.
 import { isNearlyFull } from '../../../shared/model/share.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -8,7 +8,7 @@ import { capital } from '../../../shared/text/words.ts'
 
 export function volumeStatus(volume: Volume): StatusAndWord {
   const { failures, differs, drifted, on, services, space, shareProblem } = volume
-  if (shareProblem !== undefined) return { status: 'bad', word: 'No answer' }
+  if (shareProblem !== undefined) return { status: 'bad', word: 'No response' }
   if (failures.length > 0) return { status: 'bad', word: 'Mount fails' }
   if (space !== undefined && isNearlyFull(space)) return { status: 'warn', word: 'Low space' }
   if (differs.length > 0) return { status: 'warn', word: 'Differs' }
@@ -18,7 +18,7 @@ export function volumeStatus(volume: Volume): StatusAndWord {
   return { status: 'idle', word: 'Unused' }
 }
 
-/** Why it is not well, for the second line of its row; null where it is. */
+/** Shown on the second line of a volume's row. Null if the volume is healthy. */
 export function volumeTrouble(volume: Volume): string | null {
   const { failures, differs, drifted, space, shareProblem } = volume
   if (shareProblem !== undefined) return `The share is not responding: ${shareProblem}`
@@ -30,8 +30,8 @@ export function volumeTrouble(volume: Volume): string | null {
   if (space !== undefined && isNearlyFull(space)) return `The share has ${freeSpaceLabel(volume)}`
   if (differs.length > 0) return capital(`${differWords(differs)} between its nodes`)
   if (drifted.length > 0) {
-    const other = drifted.every((key) => key === 'password') ? 'another password' : 'other options'
-    return `A service asks for ${other} than a node made it with`
+    const other = drifted.every((key) => key === 'password') ? 'a different password' : 'different options'
+    return `A service specifies ${other} than the volume was created with`
   }
   return null
 }
@@ -45,7 +45,6 @@ const kindWords: Readonly<Record<string, string>> = {
 }
 export const kindWord = (kind: string): string => kindWords[kind] ?? kind
 
-/** What the options of mounts are called in words. */
 const optionWords: Readonly<Record<string, string>> = {
   o: 'the mount options',
   device: 'the device',
@@ -53,19 +52,19 @@ const optionWords: Readonly<Record<string, string>> = {
   driver: 'the driver',
   password: 'the password',
 }
-/** `the mount options and the device differ`. */
+/** For example, `the mount options and the device differ`. */
 export const differWords = (differs: readonly string[]): string => {
   const isOne = differs.length === 1 && differs[0] !== 'o'
   return `${formatList(differs.map((key) => optionWords[key] ?? key))} ${isOne ? 'differs' : 'differ'}`
 }
 
-/** What it is made of, as in `10.0.0.5:/srv/data`; null for a plain local one. */
+/** For example, `10.0.0.5:/srv/data`. Null for a plain local volume. */
 export function sourceOf({ on, services }: Volume): string | null {
   const options = on[0]?.options ?? services[0]?.options ?? {}
   return shareAddress(options) ?? mountOption(options, 'addr')
 }
 
-/** Where the files of volumes lie, each place once: those of one share are the same on all nodes. */
+/** Returns the distinct data locations. A share counts once, however many nodes mount it. */
 export const dataPlaces = (
   on: ReadonlyArray<Pick<NodeVolume, 'nodeId' | 'driver' | 'options'>>,
 ): string[] => [
@@ -77,13 +76,13 @@ export const dataPlaces = (
   ),
 ]
 
-/** As in `12 GiB of 2 TiB free`. Null unless it is a mounted share. */
+/** For example, `12 GiB of 2 TiB free`. Null unless it is a mounted share. */
 export const freeSpaceLabel = ({ space }: Volume): string | null =>
   space === undefined
     ? null
     : `${formatBytes(space.freeBytes ?? 0)} of ${formatBytes(space.totalBytes ?? 0)} free`
 
-/** `1.2 GiB`, with the number of nodes that told it where not all did; null where none did. */
+/** The total across the nodes that reported a size, or null if none did. */
 export function sizeWords({ on }: Volume): string | null {
   const known = on.flatMap(({ sizeBytes }) => sizeBytes ?? [])
   if (known.length === 0) return null
@@ -94,7 +93,7 @@ export const sizeBytes = ({ on }: Volume): number | null => {
   return known.length === 0 ? null : known.reduce((sum, each) => sum + each, 0)
 }
 
-/** Services that mount it, then containers outside of services. */
+/** Lists services first, then standalone containers. */
 export const usersWords = ({ services, on }: Volume): string => {
   const others = new Set(
     on.flatMap(({ users }) => users.flatMap(({ service, name }) => (service === null ? [name] : []))),

@@ -1,4 +1,4 @@
-// The short-lived global jobs of a share's test: made, looked at, their output read, removed.
+// Creates, polls and removes the temporary global jobs that test a share.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -6,7 +6,7 @@ import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { askStream } from '../../../core/docker/ask.ts'
 import { list, listOf, parseRecord, text } from '../../../core/docker/fields.ts'
 
-/** Services, containers and volumes of a test bear it, so that what a cut test left is found. Its value is the test's id. */
+/** Set to the test's ID on its services, containers and volumes, so that leftovers can be found after a crash. */
 export const testLabel = 'swarmdeck.share-test'
 
 const created = z.object({ ID: z.string() })
@@ -36,9 +36,9 @@ export interface TestJob {
   readonly testId: string
   readonly image: string
   readonly script: string
-  /** Nodes that are left out, by id. */
+  /** Node IDs. */
   readonly without: readonly string[]
-  /** A volume of this name with these options at this path; without it the container is in the node's own network. */
+  /** If null, the container mounts nothing and uses the host network. */
   readonly volume: {
     readonly name: string
     readonly options: Readonly<Record<string, string>>
@@ -48,7 +48,7 @@ export interface TestJob {
   readonly registryAuth: string | null
 }
 
-/** POST /services/create in mode global-job (API 1.41), never started a second time. @returns its id */
+/** Creates a global job (API 1.41) without restarts, and returns its ID. */
 export async function createJob(engine: Engine, job: TestJob, signal: AbortSignal): Promise<string> {
   const { volume } = job
   const labels = { [testLabel]: job.testId }
@@ -72,7 +72,7 @@ export async function createJob(engine: Engine, job: TestJob, signal: AbortSigna
                   Target: volume.target,
                   ReadOnly: volume.readOnly,
                   VolumeOptions: {
-                    // What the image has at that path must not be copied into the share.
+                    // Prevent Docker from copying the image's files into the share.
                     NoCopy: true,
                     Labels: labels,
                     DriverConfig: { Name: 'local', Options: volume.options },
@@ -82,7 +82,7 @@ export async function createJob(engine: Engine, job: TestJob, signal: AbortSigna
             }),
       },
       RestartPolicy: { Condition: 'none' },
-      // One whose output can be read, whatever the nodes' usual one is.
+      // The node's default log driver may not support reading logs.
       LogDriver: { Name: 'json-file' },
       Placement: { Constraints: job.without.map((id) => `node.id!=${id}`) },
       ...(volume === null ? { Networks: [{ Target: 'host' }] } : {}),
@@ -96,16 +96,16 @@ export async function createJob(engine: Engine, job: TestJob, signal: AbortSigna
       path: '/services/create',
       body,
       registryAuth: job.registryAuth ?? undefined,
-      about: 'the share’s test',
+      about: 'the share test',
     },
     signal,
   )
-  return parseRecord(created, answer, 'the share’s test').ID
+  return parseRecord(created, answer, 'the share test').ID
 }
 
-/** GET /tasks of one job, the newest of each node. */
+/** Returns the job's newest task on each node. */
 export async function jobTasks(engine: Engine, serviceId: string, signal: AbortSignal): Promise<JobTask[]> {
-  const about = 'the tasks of the share’s test'
+  const about = 'the tasks of the share test'
   const answer = await engineRequest(
     engine,
     { method: 'GET', path: '/tasks', query: { filters: JSON.stringify({ service: [serviceId] }) }, about },
@@ -127,14 +127,13 @@ export async function jobTasks(engine: Engine, serviceId: string, signal: AbortS
   }))
 }
 
-/** Whether nothing more comes of it. */
 export const hasEnded = ({ state }: JobTask): boolean =>
   ['complete', 'failed', 'rejected', 'shutdown', 'orphaned', 'remove'].includes(state)
 
 const logMs = 10_000
 const mostKept = 64 * 1024
 
-/** GET /tasks/{id}/logs, all of it; what is there by the time limit where the node does not end it. */
+/** If the node does not end the log stream in time, returns the output received so far. */
 export async function taskOutput(engine: Engine, taskId: string, signal: AbortSignal): Promise<string> {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(logMs)])
   const pieces: Buffer[] = []
@@ -145,7 +144,7 @@ export async function taskOutput(engine: Engine, taskId: string, signal: AbortSi
       {
         path: `/tasks/${taskId}/logs`,
         query: { stdout: true, stderr: true },
-        about: 'the output of the share’s test',
+        about: 'the output of the share test',
       },
       limit,
     )
@@ -161,7 +160,7 @@ export async function taskOutput(engine: Engine, taskId: string, signal: AbortSi
   return unframed(Buffer.concat(pieces))
 }
 
-/** Each frame is 8 bytes (stream, three zeros, length) and its text. */
+/** Each frame has an 8-byte header (stream, three zeros, length), followed by its text. */
 function unframed(bytes: Buffer): string {
   let text = ''
   for (let at = 0; at + 8 <= bytes.length;) {
@@ -178,7 +177,7 @@ const listed = z.object({
   Spec: z.object({ Labels: z.record(z.string(), z.string()).nullish() }),
 })
 
-/** Removes the jobs of one test, or of all that are older than `olderThanMs` milliseconds. GET and DELETE /services. */
+/** Removes the jobs of one test, or all test jobs older than `olderThanMs`. */
 export async function removeJobs(
   engine: Engine,
   which: { readonly testId: string } | { readonly olderThanMs: number },
@@ -191,7 +190,7 @@ export async function removeJobs(
       method: 'GET',
       path: '/services',
       query: { filters: JSON.stringify({ label: [label] }) },
-      about: 'tests of shares',
+      about: 'the share tests',
     },
     signal,
   )
@@ -199,7 +198,7 @@ export async function removeJobs(
     const { ID, CreatedAt } = parseRecord(listed, raw, 'a service')
     if ('olderThanMs' in which && Date.now() - Date.parse(CreatedAt) < which.olderThanMs) continue
     await gone(
-      engineRequest(engine, { method: 'DELETE', path: `/services/${ID}`, about: 'the share’s test' }, signal),
+      engineRequest(engine, { method: 'DELETE', path: `/services/${ID}`, about: 'the share test' }, signal),
     )
   }
 }
@@ -213,8 +212,8 @@ const volumeRecord = z.object({ Name: z.string(), CreatedAt: z.string().nullish(
 const volumesRecord = z.object({ Volumes: list(z.unknown()) })
 
 /**
- * Removes the containers and volumes of tests on one node: of this test, and of others that were cut off longer ago than
- * `olderThanMs`. @returns how many of this test were found, removed or not: nothing is left once a look finds none
+ * Removes this test's containers and volumes from a node, and leftovers of other tests older than `olderThanMs`.
+ * @returns how many objects of this test were found, whether or not they were removed. Zero means clean.
  */
 export async function removeRemains(
   engine: Engine,
@@ -222,7 +221,7 @@ export async function removeRemains(
   olderThanMs: number,
   signal: AbortSignal,
 ): Promise<number> {
-  const about = 'what a share’s test left'
+  const about = 'the leftovers of a share test'
   const filters = JSON.stringify({ label: [testLabel] })
   const query = { filters }
   const containers = await engineRequest(
@@ -260,7 +259,7 @@ export async function removeRemains(
         ),
       )
     } catch (error) {
-      // A container on its way out has it still; the next look finds it again.
+      // A container that is being removed still uses it. The next attempt tries again.
       if (!(error instanceof AppError)) throw error
     }
   }

@@ -1,4 +1,4 @@
-// The scripts run for real, in a shell of this machine, as they run in a container.
+// Runs the real scripts in a local shell.
 import { execFile } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,8 +21,8 @@ const run = (script: string): Promise<{ code: number; output: string }> =>
     )
   })
 
-describe('what a share’s test runs', () => {
-  it('writes, reads back, measures and leaves nothing', async () => {
+describe('the share test script', () => {
+  it('writes, reads back, measures and cleans up', async () => {
     const { code, output } = await run(shareScript(nfs))
     const result = readShare(output, code)
     expect(result).toMatchObject({ outcome: 'ok', said: null })
@@ -31,14 +31,14 @@ describe('what a share’s test runs', () => {
     expect(readdirSync(folder)).toEqual([])
   })
 
-  it('only lists a share that is asked for read-only', async () => {
+  it('only lists a read-only share', async () => {
     writeFileSync(join(folder, 'there'), '')
     const { code, output } = await run(shareScript({ ...nfs, readOnly: true }))
     expect(readShare(output, code)).toMatchObject({ outcome: 'ok', writeBytesPerSecond: null })
     expect(readdirSync(folder)).toEqual(['there'])
   })
 
-  it('tells that nothing can be written, with the system’s words', async () => {
+  it('reports a failed write with the system error', async () => {
     rmSync(folder, { recursive: true })
     const { code, output } = await run(
       `mkdir -p ${mountPoint}; ${shareScript(nfs).replace('of="$f" conv', 'of=/dev/full conv')}`,
@@ -49,7 +49,7 @@ describe('what a share’s test runs', () => {
     expect(result.said).toMatch(/No space left/)
   })
 
-  it('tells a share that has room for a few bytes only, as dd alone finds out', async () => {
+  it('detects a nearly full share from dd’s output', async () => {
     const full = shareScript(nfs).replace('of="$f" bs=1048576', 'of=/dev/full bs=1048576')
     const { code, output } = await run(full)
     expect(code).toBe(0)
@@ -69,14 +69,14 @@ describe('what a share’s test runs', () => {
     expect((await withChown(0)).rootSquash).toBeUndefined()
   })
 
-  it('reads the times of both kinds of dd', () => {
+  it('parses timings from both GNU and BusyBox dd', () => {
     const busybox = 'share large 16777216 bytes (16.0MB) copied, 0.500000 seconds, 32.0MB/s\nshare written'
     expect(readShare(busybox, null).writeBytesPerSecond).toBe(33_554_432)
     const small = [4, 1, 3, 2, 5].map((ms) => `share small 512 bytes copied, 0.00${ms} s, 1 kB/s`).join('\n')
     expect(readShare(small, null).latencyMs).toBe(3)
   })
 
-  it('tells a port that stays silent from one that refuses and one that answers', async () => {
+  it('distinguishes timed-out, refused and open ports', async () => {
     expect(readPort('port said nc: timed out')).toMatchObject({ kind: 'closed', outcome: 'silent' })
     expect(
       readPort("port said nc: can't connect to remote host (10.0.0.5): Connection refused"),
@@ -86,14 +86,14 @@ describe('what a share’s test runs', () => {
     expect(readPort('port unknown no nc')).toEqual({ kind: 'unknown' })
   })
 
-  it('asks the port that the mount will use', () => {
+  it('checks the port that the mount will use', () => {
     expect(portOf(nfs)).toBe(2049)
     expect(portOf({ ...nfs, extra: 'port=12049' })).toBe(12_049)
     expect(portOf({ ...nfs, extra: 'proto=udp' })).toBeNull()
     expect(portOf(share.parse({ kind: 'cifs', server: 'files', share: 'team' }))).toBe(445)
   })
 
-  it('says each outcome in a sentence', () => {
+  it('describes each outcome in a sentence', () => {
     expect(outcomeInWords('read-only', nfs, '')).toBe(
       'Mounted and read, but the export is read-only: nothing can be written',
     )
@@ -101,14 +101,14 @@ describe('what a share’s test runs', () => {
     expect(outcomeInWords('ok', nfs, '')).toBe('Mounted, written and read back as root')
   })
 
-  it('says of a share that refuses root that others may fare better, and whether to write or to read', () => {
+  it('explains that other users may have access if root is denied', () => {
     const words = (said: string, status: number): string =>
       outcomeInWords(readShare(`share said ${said}`, status).outcome, nfs, '')
     expect(words("sh: can't create /x: Permission denied", 11)).toBe(
-      'Mounted, but writing as root is refused, mostly by root_squash; a service that runs as another user may still write',
+      'Mounted, but writing as root was denied, probably by root_squash; a service that runs as another user may still write',
     )
     expect(words("ls: can't open '/x': Permission denied", 15)).toMatch(
-      /reading as root is refused.*may still read$/,
+      /reading as root was denied.*may still read$/,
     )
   })
 })

@@ -1,4 +1,4 @@
-// What runs in the containers of a share's test: first whether the server's port answers, then writing and reading. Pure.
+// The shell scripts of a share test, and their parsers. One checks the server's port, and one writes and reads.
 import { assertNever } from '../../../../shared/errors.ts'
 import { mountOption, shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import type { MountOutcome, Share } from '../../../../shared/model/share.ts'
@@ -9,7 +9,7 @@ export const mountPoint = '/swarmdeck-share'
 const connectSeconds = 5
 export const writtenBytes = 16 * 1024 * 1024
 
-/** The port that has to answer before a mount is tried; null where none can be told. */
+/** The TCP port to check before mounting. Null for UDP, which cannot be checked. */
 export function portOf(share: Share): number | null {
   const options = shareOptions(share)
   if (/udp/.test(mountOption(options, 'proto') ?? '')) return null
@@ -18,11 +18,11 @@ export function portOf(share: Share): number | null {
   return share.kind === 'nfs' ? 2049 : 445
 }
 
-/** Prints `port open`, or what nc says; runs in the node's own network, as the mount does. */
+/** Prints `port open` or nc's error. Runs in the host network, because the mount does too. */
 export const portScript = (server: string, port: number): string =>
   [
     'command -v nc >/dev/null || { echo "port unknown no nc"; exit 0; }',
-    // A program that says nothing: the server is not spoken to.
+    // `-e sleep 0` closes the connection without sending anything.
     `said=$(nc -w ${connectSeconds} ${shellQuote(server)} ${port} -e sleep 0 2>&1 </dev/null) && { echo "port open"; exit 0; }`,
     'echo "port said $said"',
   ].join('\n')
@@ -31,7 +31,6 @@ export type PortAnswer =
   | { readonly kind: 'open' | 'unknown' }
   | { readonly kind: 'closed'; readonly outcome: MountOutcome; readonly said: string }
 
-/** What a node's port script found. */
 export function readPort(output: string): PortAnswer {
   const said = /^port said (.*)$/m.exec(output)?.[1]?.trim()
   if (said === undefined) return { kind: /^port open/m.test(output) ? 'open' : 'unknown' }
@@ -42,7 +41,7 @@ export function readPort(output: string): PortAnswer {
   return { kind: 'unknown' }
 }
 
-/** Exit statuses of the script, so that they are known where its output is not. */
+/** Exit codes identify the outcome even if the script's output cannot be read. */
 const statuses = {
   readOnly: 10,
   denied: 11,
@@ -52,7 +51,7 @@ const statuses = {
   unreadable: 15,
 } as const
 
-/** Writes a file of its own, reads it back, measures, removes it. A read-only share is only listed. */
+/** Writes a temporary file, reads it back, measures speed and removes it. A read-only share is only listed. */
 export function shareScript(share: Share): string {
   const list = `ls ${mountPoint} >/dev/null 2>/tmp/e || { echo "share said $(cat /tmp/e)"; exit ${statuses.unreadable}; }`
   if (share.readOnly) return [list, 'echo "share read"'].join('\n')
@@ -74,7 +73,7 @@ export function shareScript(share: Share): string {
     `[ "$(cat "$f")" = "$w" ] || { echo "share said another text was read back"; exit ${statuses.damaged}; }`,
     // Docker does the same when it copies an image's files into an empty volume.
     ...(share.kind === 'nfs' ? ['chown 1 "$f" 2>/dev/null || echo "share squashed"'] : []),
-    // Some dd say how long they took; the clock tells it of the others.
+    // Not every dd reports its duration, so also record the uptime as a fallback.
     'read t0 x </proc/uptime',
     'for i in 1 2 3 4 5; do dd if=/dev/zero of="$f.1" bs=512 count=1 conv=fsync 2>&1 | sed -n "s/^/share small /p"; done',
     'read t1 x </proc/uptime; echo "share clock small $t0 $t1"',
@@ -86,16 +85,16 @@ export function shareScript(share: Share): string {
 
 export interface ShareResult {
   readonly outcome: MountOutcome
-  /** The system's own words. */
+  /** The operating system's error message. */
   readonly said: string | null
   readonly writeBytesPerSecond: number | null
   readonly latencyMs: number | null
   readonly rootSquash?: boolean
 }
 
-/** @param exitCode null where the task ended well */
+/** @param exitCode null if the task succeeded */
 export function readShare(output: string, exitCode: number | null): ShareResult {
-  // A share may have room for the first words and none for what is measured: only dd says so, and the script goes on.
+  // A nearly full share can pass the first write and fail the speed test. Only dd's output shows that.
   const full = /^share (?:small|large) (.*(?:No space left|quota exceeded).*)$/im.exec(output)?.[1]?.trim()
   if (full !== undefined)
     return { outcome: 'no-space', said: full, writeBytesPerSecond: null, latencyMs: null }
@@ -144,7 +143,7 @@ function outcomeOf(exitCode: number): MountOutcome {
 export const ROOT_SQUASH_NOTE =
   'Mounted, written and read back, but root cannot change file owners (root_squash). If the image has files at the mount point, mount the volume with nocopy'
 
-/** The sentence for a node, without its full stop. The test runs as root, whom NFS servers mostly take for nobody. */
+/** Returns a sentence without the final period. The test runs as root, which NFS servers usually map to nobody. */
 export function outcomeInWords(outcome: MountOutcome, share: Share, cause: string): string {
   const where = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`
   switch (outcome) {
@@ -154,22 +153,22 @@ export function outcomeInWords(outcome: MountOutcome, share: Share, cause: strin
       return 'Mounted and read, but the export is read-only: nothing can be written'
     case 'not-writable':
       return share.kind === 'cifs'
-        ? 'Mounted and read, but writing is refused: the share is read-only, or this login may not write there'
-        : 'Mounted, but writing as root is refused, mostly by root_squash; a service that runs as another user may still write'
+        ? 'Mounted and read, but writing was denied: the share is read-only, or this user has no write access'
+        : 'Mounted, but writing as root was denied, probably by root_squash; a service that runs as another user may still write'
     case 'not-readable':
       return share.kind === 'cifs'
-        ? 'Mounted, but reading is refused: this login may not read there'
-        : 'Mounted, but reading as root is refused, mostly by root_squash; a service that runs as another user may still read'
+        ? 'Mounted, but reading was denied: this user has no read access'
+        : 'Mounted, but reading as root was denied, probably by root_squash; a service that runs as another user may still read'
     case 'no-space':
       return `${where} is full`
     case 'damaged':
-      return 'Written, but another text was read back: the share cannot be trusted'
+      return 'The data read back differs from the data written, so the share is not reliable'
     case 'silent':
-      return `${share.server} does not answer on port ${portOf(share) ?? '?'}: a firewall between, or the machine is off`
+      return `${share.server} is not responding on port ${portOf(share) ?? '?'}: it is down or blocked by a firewall`
     case 'no-image':
-      return 'The test’s image cannot be had on this node'
+      return 'This node could not pull the test image'
     case 'not-tried':
-      return 'The test did not reach this node'
+      return 'The test did not run on this node'
     case 'denied':
     case 'no-such-export':
     case 'no-such-server':

@@ -1,5 +1,5 @@
-// Tests a share on every node that takes tasks: whether the server answers, then mounting, writing and reading. Whatever
-// happens, it removes what it made and says what it could not remove.
+// Tests a share on every active node: first the server's port, then mounting, writing and reading.
+// Always cleans up, and reports anything that it could not remove.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/share.ts'
@@ -50,16 +50,16 @@ export interface ShareTestInput {
 }
 
 /**
- * How long a node's task may stand still, in each of its states: an image may have to be pulled first, and a slow share that
- * gets on is not a broken one. Milliseconds.
+ * How long a task may stay in any one state. The limit is per state, because an image pull or a slow share can
+ * take a long time while still making progress.
  */
 const usual = { portMs: 90_000, mountMs: 75_000 } as const
 const everyMs = 300
 const removingMs = 30_000
-/** What is older was left by a test that was cut off. */
+/** Older test objects are leftovers of an interrupted test. */
 const oldMs = 10 * 60_000
 
-/** Yields how it stands after each change; the last one has `ended`. When `signal` aborts it removes the test and returns. */
+/** Yields progress, with `ended` set on the last value. If `signal` aborts, it cleans up and returns. */
 export async function* testShare(
   { engine, state, tools, limits = usual }: ShareTestParts,
   { share, password, image, nodes: chosen, createFolder }: ShareTestInput,
@@ -76,8 +76,8 @@ export async function* testShare(
       const plain = isIn
         ? ''
         : node.state === 'ready'
-          ? `It takes no tasks: its availability is ${node.availability}`
-          : 'It is not ready'
+          ? `The node does not accept tasks: its availability is ${node.availability}`
+          : 'The node is not ready'
       const blank = { engine: null, writeBytesPerSecond: null, latencyMs: null }
       const line = { nodeId: node.id, hostname: node.hostname, plain, ...blank }
       return [node.id, { ...line, state: isIn ? 'waiting' : 'done', outcome: isIn ? null : 'not-tried' }]
@@ -127,7 +127,7 @@ export async function* testShare(
   })
   let registryAuth: string | null = null
 
-  /** Runs one job; `onEnd` settles what its task says of a node, `onLate` one whose task stood still for `limitMs`. */
+  /** Calls `onEnd` for each finished task, and `onTimeout` if a node makes no progress for `limitMs`. */
   async function* runJob(
     given: TestJob,
     limitMs: number,
@@ -162,14 +162,14 @@ export async function* testShare(
   let made = false
   try {
     if (eligible.length === 0)
-      throw new AppError('input.invalid', 'None of these nodes takes tasks, so nothing can be tested there.')
+      throw new AppError('input.invalid', 'The test cannot run, because none of these nodes accepts tasks.')
     yield now()
     registryAuth = await tools.logins(image)
     made = true
     await removeJobs(engine, { olderThanMs: oldMs }, signal)
     const port = portOf(share)
     if (port !== null) {
-      detail = `Asking whether ${share.server} answers on port ${port}`
+      detail = `Checking whether ${share.server} responds on port ${port}`
       const asking = job({ suffix: 'port', script: portScript(share.server, port), volume: null })
       yield* runJob(
         asking,
@@ -180,7 +180,7 @@ export async function* testShare(
             return
           }
           const answer = readPort(await taskOutput(engine, task.id, signal))
-          // Only silence is not tried any further: the kernel would wait minutes for it, and the node with it.
+          // Skip the mount only after a timeout, because the kernel would block for minutes.
           if (answer.kind === 'closed' && answer.outcome === 'silent')
             settle(task.nodeId, 'silent', { engine: answer.said })
         },
@@ -211,16 +211,16 @@ export async function* testShare(
         async (task) => settleMount(task),
         (nodeId, task) =>
           settle(nodeId, 'failed', {
-            cause: `the mount did not get on for ${limits.mountMs / 1000} s`,
+            cause: `the mount made no progress for ${limits.mountMs / 1000} s`,
             engine: task?.message ?? null,
           }),
       )
     }
     detail = endInWords([...lines.values()])
   } catch (error) {
-    failed = toAppError(error, 'the share’s test')
+    failed = toAppError(error, 'the share test')
   } finally {
-    // Also where nobody reads any more: a generator that is returned from gets as far as here.
+    // This also runs if the consumer stops iterating early.
     if (made) leftBehind = await clean()
   }
   // After the cleanup, because Swarm restarts a job's failed tasks for as long as the job exists.
@@ -265,7 +265,7 @@ export async function* testShare(
     else if (isImageTrouble(task)) settle(task.nodeId, 'no-image', { engine: task.error })
     else
       settle(task.nodeId, 'failed', {
-        cause: 'the test’s container did not run',
+        cause: 'the test container did not run',
         engine: task.error || task.message,
       })
   }
@@ -277,7 +277,7 @@ export async function* testShare(
     try {
       await removeJobs(engine, { testId }, late)
     } catch (error) {
-      left.push(`The test’s services: ${toAppError(error, 'removing the test').message}`)
+      left.push(`The test services could not be removed: ${toAppError(error, 'removing the test').message}`)
     }
     return [...left, ...(await removeFromNodes(tools, nodes, testId, oldMs, signal.aborted ? 4 : 1, late))]
   }
@@ -288,9 +288,8 @@ const isImageTrouble = ({ error }: JobTask): boolean =>
     error,
   )
 
-/** While a task has not ended. */
 function stateInWords({ state, message }: JobTask): string {
-  if (state === 'preparing') return 'Getting the image and the volume ready'
+  if (state === 'preparing') return 'Preparing the image and volume'
   if (state === 'starting') return 'Mounting'
   if (state === 'running') return 'Writing and reading'
   return message === '' ? 'Waiting' : message.charAt(0).toUpperCase() + message.slice(1)
@@ -299,21 +298,19 @@ function stateInWords({ state, message }: JobTask): string {
 function endInWords(lines: readonly ShareTestLine[]): string {
   const tried = lines.filter(({ outcome }) => outcome !== 'not-tried')
   const good = tried.filter(({ outcome }) => outcome === 'ok').length
-  if (tried.length === 0) return 'No node could be tried'
+  if (tried.length === 0) return 'No node could be tested'
   if (good === tried.length) return good === 1 ? 'It works on the node' : `It works on all ${good} nodes`
-  return good === 0 ? 'It works on no node' : `It works on ${good} of ${tried.length} nodes`
+  return good === 0 ? 'It does not work on any node' : `It works on ${good} of ${tried.length} nodes`
 }
-
-// Takes away what a share's test made on the nodes: each over its link, tried again while a container is on its way out.
 
 const together = 8
 const againMs = 500
 const tries = 14
 
 /**
- * @param looks so many looks in a row must find nothing: after a test that was stopped, a container may still be on its
- * way in
- * @returns a sentence a node where something stays, without its full stop
+ * Removes a test's containers and volumes from each node, retrying while containers shut down.
+ * @param cleanChecks how many consecutive checks must find nothing. After a stop, a container may still appear.
+ * @returns one sentence, without the final period, for each node that has leftovers
  */
 async function removeFromNodes(
   tools: Pick<ActionTools, 'nodeHost'>,
@@ -342,10 +339,10 @@ async function removeFromNodes(
           signal,
         })
         if (clean >= looks) return null
-        return `${hostname} keeps the empty volume ${testId}: its mount has not ended yet; the next test removes it`
+        return `The empty volume ${testId} remains on ${hostname} because its mount is still in progress. The next test removes it`
       } catch (error) {
-        const why = signal.aborted ? 'it did not answer in time' : toAppError(error, hostname).message
-        return `${hostname} keeps the volume ${testId}, which holds nothing, since it cannot be reached: ${why.replace(/\.$/, '')}`
+        const why = signal.aborted ? 'it did not respond in time' : toAppError(error, hostname).message
+        return `The empty volume ${testId} remains on ${hostname} because the node cannot be reached: ${why.replace(/\.$/, '')}`
       } finally {
         release()
       }
