@@ -1,4 +1,4 @@
-// Small pieces of a swarm for tests of a node's life: whole and valid, with only what a test is about spelled out.
+// Builders for valid nodes, services and tasks, so that tests specify only the fields that matter.
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import { sampleNode, sampleService, sampleTask } from '../shared/samples.ts'
@@ -26,7 +26,7 @@ export const serviceOf = (name: string, more: Partial<Service> = {}): Service =>
     ...more,
   })
 
-/** As in `taskOf('web.1', 'node2')`. */
+/** For example, `taskOf('web.1', 'node2')`. */
 export const taskOf = (name: string, on: string | null, more: Partial<Task> = {}): Task =>
   sampleTask({
     id: `id-${name}`,
@@ -40,13 +40,12 @@ export const taskOf = (name: string, on: string | null, more: Partial<Task> = {}
 export const byId = <T extends { readonly id: string }>(items: readonly T[]): Map<string, T> =>
   new Map(items.map((each) => [each.id, each]))
 
-/** What a service with this task template asks of a node, and what it keeps there. */
+/** Derives a service's placement requirements and node-local data from its task template. */
 export function asking(template: Record<string, unknown>): Pick<Service, 'constraints' | 'needs' | 'data'> {
   const { constraints, needs, written, localVolumes, hostPaths } = factsOf(template)
   return { constraints: [...constraints], needs, data: { written, localVolumes, hostPaths } }
 }
 
-/** The facts of a spec with this task template (and more). */
 export const factsOf = (
   template: Record<string, unknown> = {},
   more: Record<string, unknown> = {},

@@ -1,4 +1,3 @@
-// Create a secret or config.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
@@ -7,7 +6,7 @@ import { makeObject } from './rawObject.ts'
 
 export type CreateObjectAction = ActionOf<'secret.create' | 'config.create'>
 
-/** Errors: `object.name` where the name is taken, `input.invalid` at `data` for nothing or too much. */
+/** Errors: `object.name` if the name is taken, `input.invalid` on `data` if it is empty or too large. */
 export async function createObject(
   engine: Engine,
   action: CreateObjectAction,
@@ -20,7 +19,7 @@ export async function createObject(
   const id = await makeObject(engine, kind, { name, labels, template, driver, bytes }, signal)
   return {
     target: { kind, id, name },
-    follow: { kind: 'nothing', detail: `${name} is there; no service uses it yet` },
+    follow: { kind: 'nothing', detail: `Created ${name}; no service uses it yet` },
     warnings: [],
     undo:
       kind === 'secret'

@@ -1,4 +1,4 @@
-// Secrets and configs, read afresh each time, or again with each event while somebody looks.
+// Secrets and configs are not cached. They are read on each request, and on each event while being watched.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 import { getObject, listObjects, readConfig } from '../../core/state/read/swarmObjects.ts'

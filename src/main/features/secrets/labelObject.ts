@@ -1,4 +1,4 @@
-// Change the labels of a secret or config: all that can be changed of one.
+// Labels are the only part of a secret or config that Docker allows to change.
 import { setTimeout as wait } from 'node:timers/promises'
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -16,8 +16,8 @@ type Labels = Readonly<Record<string, string>>
 const attempts = 6
 
 /**
- * POST /secrets/{id}/update or /configs/{id}/update with the spec as it was but for its labels. Errors: `engine.conflict`
- * where they are others than `from` by now.
+ * Sends the current spec with the new labels to POST /secrets/{id}/update or /configs/{id}/update.
+ * Errors: `engine.conflict` if the current labels no longer match `from`.
  */
 export async function labelObject(
   engine: Engine,
@@ -48,9 +48,13 @@ export async function labelObject(
     } catch (error) {
       if (!isOutOfSequence(error)) throw swarmError(error, `${kind} ${name}`)
       if (attempt === attempts) {
-        throw new AppError('engine.conflict', `${name} keeps being changed by someone else.`, {
-          cause: error,
-        })
+        throw new AppError(
+          'engine.conflict',
+          `Could not update ${name} because someone else keeps changing it.`,
+          {
+            cause: error,
+          },
+        )
       }
       await wait(20 * attempt, undefined, { signal })
       continue

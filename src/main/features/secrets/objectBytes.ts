@@ -1,10 +1,10 @@
-// What a new secret or config is to hold, as bytes, and keeping it out of whatever is said about it.
+// Converts the value of a new secret or config to bytes, and redacts it from error messages.
 import { randomInt } from 'node:crypto'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ObjectData } from '../../../shared/actions/secrets.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 
-/** What swarmkit takes, less one byte; older engines take no more of a config than of a secret. */
+/** SwarmKit's size limits, minus one byte. Older Docker versions apply the secret limit to configs too. */
 export const mostBytes: Readonly<Record<ObjectKind, number>> = {
   secret: 500 * 1024 - 1,
   config: 1000 * 1024 - 1,
@@ -14,17 +14,17 @@ const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
 const alphabets = {
   letters,
   hex: '0123456789abcdef',
-  // Without what shells, connection strings and YAML give a meaning of their own.
+  // Excludes characters that have a special meaning in shells, connection strings or YAML.
   printable: `${letters}-_.~!*+=,^%`,
 }
 
-/** Makes what is generated. Errors: `input.invalid` at `data` for nothing, too much, or a value that was taken out. */
+/** Generates the value if requested. Errors: `input.invalid` on `data` if it is empty, too large or redacted. */
 export function objectBytes(kind: ObjectKind, data: ObjectData): Buffer {
   const bytes = bytesOf(data)
   if (bytes.length === 0) throw unfit(`A ${kind} cannot be empty.`)
   if (bytes.length > mostBytes[kind]) {
     throw unfit(
-      `A ${kind} holds less than ${(mostBytes[kind] + 1) / 1024} KiB; this is ${Math.ceil(bytes.length / 1024)} KiB.`,
+      `A ${kind} must be smaller than ${(mostBytes[kind] + 1) / 1024} KiB. This one is ${Math.ceil(bytes.length / 1024)} KiB.`,
     )
   }
   return bytes
@@ -43,9 +43,9 @@ function bytesOf(data: ObjectData): Buffer {
       )
     }
     case 'version':
-      throw unfit('A version that is there already can only be given for a rotation.')
+      throw unfit('An existing version can only be specified for a rotation.')
     case 'hidden':
-      throw unfit('The value was taken out of what was written down; enter it again.')
+      throw unfit('The value was redacted from the recorded action. Enter it again.')
     default:
       return assertNever(data)
   }
@@ -53,17 +53,16 @@ function bytesOf(data: ObjectData): Buffer {
 
 const unfit = (message: string): AppError => new AppError('input.invalid', message, { field: 'data' })
 
-/** An engine may repeat in an error what it was given: the same error without the value, its cause left behind. */
+/** Docker may echo its input in an error. Returns a copy of the error without the value or the cause. */
 export function withoutValue(error: unknown, bytes: Buffer): unknown {
-  if (!(error instanceof AppError))
-    return new AppError('internal', 'The engine gave an answer that is not understood.')
+  if (!(error instanceof AppError)) return new AppError('internal', 'Docker returned an unexpected response.')
   const forms = [
     bytes.toString('utf8'),
     bytes.toString('base64'),
     bytes.toString('base64url'),
     bytes.toString('hex'),
   ]
-  // As JSON writes it, and line by line, where it is repeated in parts.
+  // Also match the JSON-escaped value, and single lines in case only part of the value is echoed.
   const quoted = JSON.stringify(forms[0]).slice(1, -1)
   const lines = (forms[0] ?? '').split(/\r?\n/).filter((line) => line.trim().length >= 4)
   const parts = [...forms, quoted, ...lines, ...lines.map((line) => JSON.stringify(line).slice(1, -1))]

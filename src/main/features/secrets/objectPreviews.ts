@@ -1,4 +1,4 @@
-// What creating, labelling and removing secrets and configs would do. Pure.
+// Previews for creating, labeling and removing secrets and configs.
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { comesBack, consequence, counted, listed } from '../../core/actions/consequence.ts'
@@ -9,7 +9,7 @@ import { refuseUsed } from './removeObjects.ts'
 
 const mild = { destructive: false, typedName: null, note: null }
 
-/** Errors: `object.name` where the name is taken. */
+/** Errors: `object.name` if the name is taken. */
 export function createObjectPreview(action: CreateObjectAction, all: readonly SwarmObject[]): PreviewBody {
   const kind: ObjectKind = action.kind === 'secret.create' ? 'secret' : 'config'
   const { name } = action
@@ -20,8 +20,8 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
       ? [
           consequence(
             'ok',
-            `A random value of ${action.data.length} characters is made.`,
-            'Nobody sees it: the containers that use it read it from their file.',
+            `A random value of ${action.data.length} characters is generated.`,
+            'The value is never shown. Containers that use it read it from a file.',
           ),
         ]
       : []
@@ -33,19 +33,19 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
       driver !== undefined
         ? consequence(
             'hold',
-            `The plugin ${driver} keeps what it holds.`,
-            'The swarm keeps its name only; a manager asks the plugin each time a container is given it.',
+            `The plugin ${driver} stores the value.`,
+            'The swarm stores only the name. A manager fetches the value from the plugin each time a container needs it.',
           )
         : kind === 'secret'
           ? consequence(
               'hold',
-              'Nobody can read it back.',
-              'The swarm keeps it encrypted; only containers that are given it see what it holds.',
+              'The value cannot be viewed later.',
+              'The swarm stores it encrypted. Only containers that are granted access can read it.',
             )
           : consequence(
               'idle',
-              'Whoever reaches a manager can read it.',
-              'What must stay unseen belongs in a secret.',
+              'Anyone with access to a manager can read it.',
+              'Use a secret for sensitive data.',
             ),
     ],
     confirm: `Create ${kind}`,
@@ -68,7 +68,7 @@ export function labelObjectPreview(
   return {
     subject: object.name,
     title: `Change the labels of ${object.name}?`,
-    intro: 'Its value stays, and no container restarts. The docker command line cannot do this.',
+    intro: 'The value does not change and no containers restart. The Docker CLI has no command for this.',
     consequences: touched.length === 0 ? [consequence('idle', 'Nothing is changed.')] : touched,
     confirm: `Change labels of ${object.name}`,
     ...mild,
@@ -92,17 +92,17 @@ export function removeObjectsPreview(kind: ObjectKind, objects: readonly SwarmOb
       kind === 'secret'
         ? consequence(
             'bad',
-            'What it holds goes for good.',
-            'Nobody can read a secret back, so keep the value elsewhere if it is still needed.',
+            'The data is permanently deleted.',
+            'Secrets cannot be read back, so make sure you have the value elsewhere if you still need it.',
           )
-        : consequence('bad', 'What it holds goes for good.'),
+        : consequence('bad', 'The data is permanently deleted.'),
       ...(rollbacks.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${listed(rollbacks, 6)} cannot be rolled back any more.`,
-              `Before the last update ${rollbacks.length === 1 ? 'it' : 'they'} used what is removed here; without it no task starts.`,
+              `${listed(rollbacks, 6)} can no longer be rolled back.`,
+              `${rollbacks.length === 1 ? 'It' : 'They'} used this data before the last update, so tasks would fail to start after a rollback.`,
             ),
           ]),
       ...stacks.map(comesBack),

@@ -1,4 +1,4 @@
-// A secret or config exactly as the engine gave it, made and removed.
+// Docker API calls that read, create and delete secrets and configs.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
@@ -29,17 +29,17 @@ export interface NewObject {
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
   readonly template: boolean
-  /** The plugin that keeps a secret; the swarm does where left out. */
+  /** The plugin that stores the secret. If omitted, the swarm stores it. */
   readonly driver?: string | undefined
-  /** Nothing where a driver knows the value. */
+  /** Empty if a driver provides the value. */
   readonly bytes: Buffer
 }
 
 const created = z.looseObject({ ID: z.string() })
 
 /**
- * POST /secrets/create or /configs/create. Errors: `object.name` at `name` where it is taken, `engine.invalid`; none of
- * them repeats the value.
+ * POST /secrets/create or /configs/create. Errors: `object.name` on `name` if it is taken, `engine.invalid`.
+ * Errors never contain the value.
  */
 export async function makeObject(
   engine: Engine,
@@ -67,16 +67,16 @@ export async function makeObject(
   }
 }
 
-/** Where the link broke before the engine answered. */
+/** If the connection was lost before Docker responded, the object may exist anyway. */
 function maybeMade(kind: ObjectKind, name: string, error: unknown): unknown {
   if (!(error instanceof AppError) || error.code !== 'link.lost') return error
   return new AppError(error.code, error.message, {
-    hint: `The ${kind} ${name} may have been made all the same: see whether it is in the list before you try again.`,
+    hint: `The ${kind} ${name} may have been created anyway. Check the list before you try again.`,
   })
 }
 
 export const nameTaken = (kind: ObjectKind | 'network', name: string): AppError =>
-  new AppError('object.name', `There is a ${kind} named ${name} already.`, { field: 'name' })
+  new AppError('object.name', `A ${kind} named ${name} already exists.`, { field: 'name' })
 
 /** DELETE /secrets/{id} or /configs/{id}. Errors: `engine.notFound`, `object.inUse`. */
 export async function deleteObject(

@@ -1,4 +1,3 @@
-// Remove secrets or configs, none of which may be in use.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
@@ -11,8 +10,8 @@ import { deleteObject } from './rawObject.ts'
 export type RemoveObjectsAction = ActionOf<'secret.remove' | 'config.remove'>
 
 /**
- * Nothing is removed where one of them is in use. Errors: `object.inUse` with who uses what in `details.users`,
- * `engine.notFound`; one that fails half-way says what was removed before.
+ * Removes nothing if any of the objects is in use. Errors: `object.inUse` (with the services in
+ * `details.users`), `engine.notFound`. After a partial failure, the error lists the objects already removed.
  */
 export async function removeObjects(
   engine: Engine,
@@ -30,7 +29,7 @@ export async function removeObjects(
       removed.push(object.name)
     } catch (error) {
       if (!(error instanceof AppError) || removed.length === 0) throw error
-      throw new AppError(error.code, `${error.message} Removed before that: ${listed(removed, 20)}.`, {
+      throw new AppError(error.code, `${error.message} Already removed: ${listed(removed, 20)}.`, {
         hint: error.hint,
         cause: error,
       })
@@ -43,14 +42,14 @@ export async function removeObjects(
       found.length === 1 && only !== undefined
         ? { kind, id: only.id, name: only.name }
         : { kind, id: null, name: counted(found.length, kind) },
-    follow: { kind: 'nothing', detail: `${listed(names)} ${names.length === 1 ? 'is' : 'are'} gone` },
+    follow: { kind: 'nothing', detail: `${listed(names)} ${names.length === 1 ? 'was' : 'were'} removed` },
     warnings: [],
     undo: null,
     action: action.kind === 'secret.remove' ? { ...action, secrets: names } : { ...action, configs: names },
   }
 }
 
-/** Each reference by id or name, each object once. Errors: `engine.notFound`. */
+/** Resolves IDs or names and drops duplicates. Errors: `engine.notFound`. */
 export function foundIn(
   kind: ObjectKind,
   all: readonly SwarmObject[],
@@ -64,7 +63,7 @@ export function foundIn(
   return [...new Set(found)]
 }
 
-/** Errors: `object.inUse`, naming every user. */
+/** Errors: `object.inUse`, listing the services that use each object. */
 export function refuseUsed(kind: ObjectKind, objects: readonly SwarmObject[]): void {
   const used = objects.filter(({ users }) => users.length > 0)
   const [first] = used

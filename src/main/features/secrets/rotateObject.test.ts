@@ -1,5 +1,4 @@
-// A rotation against an engine that keeps secrets and services: what it does where others change a service meanwhile, and
-// where a service cannot show that it took the new version.
+// Rotation against a stateful fake engine: concurrent changes, and services whose update cannot be verified.
 import { afterEach, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
@@ -40,7 +39,7 @@ const service = (name: string, secret: string, more: Partial<Kept> = {}): Kept =
 })
 const secret = (Name: string, Labels = {}) => ({ ID: `id-${Name}`, Spec: { Name, Labels } })
 
-/** @param onLook runs at each look at a service after its update, with how many there were */
+/** @param onPoll called with the poll count each time a service is polled after its update */
 async function rotate(
   { data, keep = 0 }: { readonly data: RotateAction['data']; readonly keep?: number },
   secrets: ReadonlyArray<ReturnType<typeof secret>>,
@@ -89,44 +88,46 @@ const first = secret('db')
 const second = secret('db_v2', { 'swarmdeck.version-of': 'db' })
 const oldGone = 'DELETE /secrets/id-db'
 
-it('the new version does not belong to the stack, whose removal would take it', async () => {
+it('omits the stack label from the new version, so removing the stack does not delete it', async () => {
   const labels = { 'com.docker.stack.namespace': 'shop', team: 'blue' }
   const { changes } = await rotate(fresh, [secret('db', labels)], [])
   expect(changes[0]?.body).toMatchObject({ Labels: { team: 'blue', 'swarmdeck.version-of': 'db' } })
   expect(changes[0]?.body).not.toHaveProperty(['Labels', 'com.docker.stack.namespace'])
 })
 
-it('a service that is scaled meanwhile is followed on: the old version stays until the new one has proven itself', async () => {
+it('keeps waiting for a service that is scaled during the rotation, and keeps the old version if it fails', async () => {
   const rotated = rotate(fresh, [first], [service('web', 'db')], (web, looks) => {
     if (looks === 2) web.Spec = { ...web.Spec, Labels: { scaled: 'yes' } }
     if (looks === 4) web.UpdateStatus = { State: 'paused', Message: 'update paused due to failure' }
   })
-  await expect(rotated).rejects.toThrow(/^web did not take the new version.*paused due to failure/)
+  await expect(rotated).rejects.toThrow(/^web failed to update to the new version.*paused due to failure/)
   expect(stand?.requests.map(({ method }) => method)).not.toContain('DELETE')
 })
 
-it('a service that is led back meanwhile ends the rotation before anything is removed', async () => {
+it('stops before removing anything if someone moves a service back to the old version', async () => {
   const services = [service('web', 'db'), service('worker', 'db')]
   const { last, sent } = await rotate(fresh, [first], services, (web, looks) => {
     if (looks === 2) web.Spec = using('web', 'db')
   })
   expect(last).toMatchObject({
     state: 'superseded',
-    detail: expect.stringMatching(/^Someone else led web away from db_v2 meanwhile\. No service uses db_v2/),
+    detail: expect.stringMatching(
+      /^Someone else moved web off db_v2 during the rotation\. No service uses db_v2/,
+    ),
   })
   expect(sent).toEqual(['POST /secrets/create', 'POST /services/id-web/update'])
 })
 
-it('a service that is removed meanwhile is left out', async () => {
+it('skips a service that is removed during the rotation', async () => {
   const services = [service('web', 'db')]
   const { last, sent } = await rotate(fresh, [first], services, (_, looks) => {
     if (looks === 2) services.pop()
   })
-  expect(last?.steps).toMatchObject([{ state: 'skipped', detail: 'Someone removed it meanwhile' }, {}])
+  expect(last?.steps).toMatchObject([{ state: 'skipped', detail: 'Someone else removed the service' }, {}])
   expect(sent).toContain(oldGone)
 })
 
-it('an update that is paused on the version goes on, with the spec as it is', async () => {
+it('resumes a paused update to the new version without changing the spec', async () => {
   const paused = { UpdateStatus: { State: 'paused', Message: 'update paused due to failure' } }
   const services = [service('stuck', 'db_v2', paused), service('web', 'db_v2')]
   const { last, changes } = await rotate(toSecond, [first, second], services, completed)
@@ -135,14 +136,14 @@ it('an update that is paused on the version goes on, with the spec as it is', as
   expect(changes[1]?.path).toBe('/secrets/id-db')
 })
 
-it('a global service that no node fits is not waited for', async () => {
+it('does not wait for a global service with no eligible node', async () => {
   const agent = service('agent', 'db', { Spec: using('agent', 'db', { Global: {} }) })
   const { last, sent } = await rotate(fresh, [first], [agent])
   expect(last).toMatchObject({ state: 'converged', detail: '1 service uses db_v2' })
   expect(sent).toEqual(['POST /secrets/create', 'POST /services/id-agent/update', oldGone])
 })
 
-it('is taken back only where that leads no other service to the old version', async () => {
+it('offers undo only if no other service would move to the old version', async () => {
   const kept = { ...toSecond, keep: 1 }
   const alone = await rotate(kept, [first, second], [service('web', 'db')], completed)
   expect(alone.undo).toMatchObject({ secret: 'db_v2', data: { name: 'db' } })

@@ -1,6 +1,6 @@
-// Rotate a secret or config: a new version, every service led to it one after the other, old versions that nobody uses
-// removed. Where a service does not take it, the rest stays as it is and it is said who uses what; the same rotation with
-// the version that is there goes on from there.
+// Rotates a secret or config: creates a new version, updates the services one at a time, then removes unused
+// old versions. If a service fails to update, the rotation stops and reports which version each service uses.
+// Rotating again with the existing new version resumes from that point.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
@@ -26,7 +26,7 @@ import {
   type RotationPlan,
 } from './rotationPlan.ts'
 
-/** The new version is made before the first step. Errors: those of the plan, of the value, `object.name`. */
+/** Creates the new version before the first step. Errors: `object.name`; see also planRotation, objectBytes. */
 export async function rotateObject(
   engine: Engine,
   action: RotateAction,
@@ -84,7 +84,7 @@ function closingOf({ to, movers }: RotationPlan, moved: ReadonlySet<string>) {
   return {
     done: () =>
       moved.size === 0
-        ? `${to} is there; no service uses it yet`
+        ? `${to} is ready; no service uses it yet`
         : `${counted(moved.size, 'service')} ${moved.size === 1 ? 'uses' : 'use'} ${to}`,
     standing: () => {
       const on = movers.filter(({ id }) => moved.has(id)).map(({ name }) => name)
@@ -113,9 +113,9 @@ function pruning({ kind }: RotationPlan, object: Destination): Step {
         return gone === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
       } catch (error) {
         if (!(error instanceof AppError)) throw error
-        if (error.code === 'engine.notFound') return { state: 'done', detail: 'It was gone already' }
+        if (error.code === 'engine.notFound') return { state: 'done', detail: 'Already removed' }
         if (error.code === 'object.inUse')
-          return { state: 'skipped', detail: 'A service uses it by now; it stays' }
+          return { state: 'skipped', detail: 'Kept because a service now uses it' }
         throw error
       }
     },
@@ -123,8 +123,8 @@ function pruning({ kind }: RotationPlan, object: Destination): Step {
 }
 
 /**
- * Back to the version before, where all services had that one and it stays. None where others used the new one already:
- * they would be led to the old one, too.
+ * Undo is available if all moved services used the same previous version and that version is kept. It is not
+ * available if other services already used the new version, because they would be moved back too.
  */
 function undoOf({ kind, to, existing, movers, kept }: RotationPlan): Accepted['undo'] {
   if (existing !== null && existing.users.length > 0) return null
@@ -137,17 +137,17 @@ function undoOf({ kind, to, existing, movers, kept }: RotationPlan): Accepted['u
     : { kind: 'config.rotate', config: to, ...back }
 }
 
-// One step of a rotation: leads a service to the new version and follows it until its tasks have that. Where somebody else
-// changes the service meanwhile, it is looked at which version it uses by then: the old ones go only after that.
+// Each step updates one service and waits until its tasks use the new version. If someone else changes the
+// service in the meantime, the step checks which version it uses before any old version is removed.
 
 interface Move {
   readonly kind: ObjectKind
-  /** Ids of the versions that are left. */
+  /** IDs of the versions being replaced. */
   readonly left: ReadonlySet<string>
   readonly to: Destination
 }
 
-/** @param onMoved called once the service is on its way to the new version, and stays on it */
+/** @param onMoved called once the update has started, unless it was rolled back or superseded */
 function movingStep(move: Move, { id, name, uses }: Mover, onMoved: () => void): Step {
   const { to } = move
   return {
@@ -158,18 +158,21 @@ function movingStep(move: Move, { id, name, uses }: Mover, onMoved: () => void):
         if (begun === null) return { state: 'stopped' }
         if (begun.value === 'runsNowhere') {
           onMoved()
-          return { state: 'done', detail: 'No node fits it now; its next tasks have the new version' }
+          return {
+            state: 'done',
+            detail: 'No node is eligible right now; future tasks will use the new version',
+          }
         }
         for (;;) {
           // A job that fails or takes hours must not keep the other services on the old version.
           const ended = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
-          // The engine was told: the service goes on to the new version by itself.
+          // Docker has accepted the update and will finish it even though the rotation stopped.
           if (ended === null) {
             onMoved()
             return { state: 'stopped' }
           }
           if (ended.state === 'rolledBack') {
-            throw failed(name, `${ended.detail}; it has the old version again`)
+            throw failed(name, `${ended.detail}; it is back on the old version`)
           }
           if (ended.state !== 'superseded') {
             onMoved()
@@ -178,30 +181,33 @@ function movingStep(move: Move, { id, name, uses }: Mover, onMoved: () => void):
           }
           const now = yield* insist(tools, signal, (engine, each) => readService(engine, id, each))
           if (now === null) return { state: 'stopped' }
-          // Scaled, say: it still has to show that it runs with the new version.
+          // After an unrelated change, such as scaling, the service still has to converge on the new version.
           if (usesOnlyNew(now.value.Spec, move)) continue
-          return { state: 'superseded', detail: `Someone else led ${name} away from ${to.name} meanwhile` }
+          return {
+            state: 'superseded',
+            detail: `Someone else moved ${name} off ${to.name} during the rotation`,
+          }
         }
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-        return { state: 'skipped', detail: 'Someone removed it meanwhile' }
+        return { state: 'skipped', detail: 'Someone else removed the service' }
       }
     },
   }
 }
 
 const failed = (name: string, detail: string): AppError =>
-  new AppError('engine.failed', `${name} did not take the new version. ${detail}.`, {
-    hint: 'Look at that service. Rotate again with the version that is there to go on, or with the old one to go back.',
+  new AppError('engine.failed', `${name} failed to update to the new version. ${detail}.`, {
+    hint: 'Check the service. To continue, rotate again with the existing new version. To revert, rotate to the old version.',
   })
 
 const usesOnlyNew = (spec: RawSpec, { kind, left, to }: Move): boolean =>
   movedSpec(spec, kind, left, to) === null && movedSpec(spec, kind, new Set([to.id]), to) !== null
 
 /**
- * Sends nothing where the service is there already, as after an attempt whose answer was lost; one whose update is paused
- * there is sent as it is, which resumes that.
- * @returns `runsNowhere` for a global service that no node fits: it has no task to follow
+ * Sends nothing if the service already uses the new version, for example after a lost response. If its update
+ * is paused, the spec is sent unchanged, which resumes the update.
+ * @returns `runsNowhere` for a global service with no eligible node, which has no tasks to wait for
  */
 async function lead(
   engine: Engine,
@@ -224,8 +230,6 @@ async function lead(
   return runsNowhere ? 'runsNowhere' : 'runs'
 }
 
-// A service's spec with its references to some secrets or configs led to another one; targets, owners and modes stay. Pure.
-
 export interface Destination {
   readonly id: string
   readonly name: string
@@ -238,7 +242,10 @@ const privileges = z
   .looseObject({ CredentialSpec: z.looseObject({ Config: z.string().nullish() }).nullish() })
   .nullish()
 
-/** @param from ids that are left. @returns null where the spec refers to none of them */
+/**
+ * Points references to the IDs in `from` at `to`, keeping their targets, owners and modes.
+ * Returns null if the spec has no such references.
+ */
 export function movedSpec(
   spec: RawSpec,
   kind: ObjectKind,

@@ -41,7 +41,7 @@ const secret = (
   updatedAt: '',
   ...more,
 })
-/** One that a rotation of `db` made. */
+/** A version created by rotating `db`. */
 const rotated = (name: string, users: readonly ObjectUser[] = []): SwarmObject =>
   secret(name, users, { labels: { [firstLabel]: 'db' } })
 const rotate = (name: string, keep = 1): RotateAction => ({
@@ -53,7 +53,7 @@ const rotate = (name: string, keep = 1): RotateAction => ({
 const names = (objects: readonly { readonly name: string }[]) => objects.map(({ name }) => name)
 
 describe('a rotation', () => {
-  it('moves every service of every version that rotations made, keeps the newest old ones and removes the rest', () => {
+  it('moves the services of all rotated versions, keeps the most recent old versions and removes the rest', () => {
     const plan = planRotation(rotate('db', 1), [
       secret('db', [user('old')]),
       rotated('db_v2'),
@@ -72,26 +72,26 @@ describe('a rotation', () => {
     ])
   })
 
-  it('keeps what services run with until now rather than a newer version that was never used', () => {
+  it('keeps the version in use rather than a newer version that was never used', () => {
     const plan = planRotation(rotate('db', 1), [secret('db', [user('web')]), rotated('db_v2')])
     expect([plan.to, names(plan.kept), names(plan.pruned)]).toEqual(['db_v3', ['db'], ['db_v2']])
   })
 
-  it('leaves alone what only looks like an older version, with those who use it', () => {
+  it('ignores a secret that is only named like an older version, and its services', () => {
     const generations = [secret('api-v1', [user('old')]), secret('api-v2', [user('new')])]
     const plan = planRotation(rotate('api-v2', 0), generations)
     expect([plan.to, names(plan.movers), names(plan.pruned)]).toEqual(['api-v3', ['new'], ['api-v2']])
     const { consequences } = rotationPreview(plan, { services: new Map(), facts: new Map() })
-    expect(consequences.map(({ text }) => text)).toContain('api-v1 stays as it is, with old.')
+    expect(consequences.map(({ text }) => text)).toContain('api-v1 is unchanged and still used by old.')
   })
 
-  it('moves everybody where one version is asked for by itself, and removes none that no rotation made', () => {
+  it('moves all services to an explicitly selected version, and keeps versions that no rotation created', () => {
     const wanted: RotateAction = { ...rotate('api-v2', 0), data: { from: 'version', name: 'api-v2' } }
     const plan = planRotation(wanted, [secret('api-v1', [user('old')]), secret('api-v2', [user('new')])])
     expect([names(plan.movers), names(plan.kept), plan.pruned]).toEqual([['old'], ['api-v1'], []])
   })
 
-  it('keeps a version that a service which does not move would be rolled back to', () => {
+  it('keeps a version that an unaffected service needs for a rollback', () => {
     const plan = planRotation(rotate('db', 0), [
       secret('db', [], { rollbacks: ['stranger'] }),
       rotated('db_v2', [user('web')]),
@@ -100,7 +100,7 @@ describe('a rotation', () => {
     expect([names(plan.kept), names(plan.pruned)]).toEqual([['db'], ['db_v2', 'db_v3']])
   })
 
-  it('of a password says that a database keeps the old one', () => {
+  it('warns that a database keeps its old password', () => {
     const plan = planRotation(rotate('db'), [secret('db', [user('shop_db'), user('shop_web')])])
     const facts = (image: string) => specFacts({ TaskTemplate: { ContainerSpec: { Image: image } } })
     const warnings = (image: string) =>
@@ -114,7 +114,7 @@ describe('a rotation', () => {
     expect(warnings('nginx')).toEqual([])
   })
 
-  it('goes on with a version that is there, without making another', () => {
+  it('resumes with an existing version without creating another', () => {
     const plan = planRotation({ ...rotate('db'), data: { from: 'version', name: 'db_v2' } }, [
       secret('db', [user('late')]),
       secret('db_v2', [user('web')]),
@@ -123,7 +123,7 @@ describe('a rotation', () => {
     expect(rotationCommands(plan)[0]).toMatch(/^docker service update/)
   })
 
-  it('goes on with the update of a service that is paused on the version it leads to', () => {
+  it('resumes a paused update to the target version', () => {
     const plan = planRotation({ ...rotate('db', 0), data: { from: 'version', name: 'db_v2' } }, [
       secret('db', [user('late')], { rollbacks: ['stuck'] }),
       secret('db_v2', [user('stuck', { paused: true }), user('web')]),
@@ -131,20 +131,20 @@ describe('a rotation', () => {
     expect([names(plan.movers), names(plan.pruned)]).toEqual([['late', 'stuck'], ['db']])
     expect(rotationCommands(plan)[1]).toBe('docker service update stuck')
     const { consequences } = rotationPreview(plan, { services: new Map(), facts: new Map() })
-    expect(consequences.map(({ text }) => text)).toContain('stuck goes on with its update to db_v2.')
+    expect(consequences.map(({ text }) => text)).toContain('stuck resumes its update to db_v2.')
   })
 
-  it('says so where every service has the version already', () => {
+  it('reports when every service already uses the version', () => {
     const all = [secret('db', [user('web')])]
     const plan = planRotation({ ...rotate('db'), data: { from: 'version', name: 'db' } }, all)
     const { consequences } = rotationPreview(plan, { services: new Map(), facts: new Map() })
     expect(consequences.map(({ text }) => text)).toEqual([
-      'db is there already.',
-      'Every service that uses it has that version already.',
+      'db already exists.',
+      'Every service that uses it is already on this version.',
     ])
   })
 
-  it('goes back to an older version the same way', () => {
+  it('can revert to an older version', () => {
     const plan = planRotation({ ...rotate('db_v2', 50), data: { from: 'version', name: 'db' } }, [
       secret('db'),
       secret('db_v2', [user('web')]),
@@ -157,16 +157,16 @@ describe('a rotation', () => {
     ])
   })
 
-  it('is refused for what a plugin keeps, for a name too long, and for a version of another secret', () => {
+  it('rejects a plugin-backed secret, a name that is too long, and a version of another secret', () => {
     const all = [secret('vault', [], { driver: 'vault:latest' }), secret('a'.repeat(63)), secret('db')]
-    expect(() => planRotation(rotate('vault'), all)).toThrow(/kept by the plugin vault:latest/)
+    expect(() => planRotation(rotate('vault'), all)).toThrow(/stored by the plugin vault:latest/)
     expect(() => planRotation(rotate('a'.repeat(63)), all)).toThrow(/64 characters/)
     const other: RotateAction = { ...rotate('db'), data: { from: 'version', name: 'vault' } }
     expect(() => planRotation(other, all)).toThrow(/no secret vault/)
     expect(() => planRotation(rotate('nobody'), all)).toThrow(/no secret nobody/)
   })
 
-  it('tells before who moves, what goes, and what the stack file should say', () => {
+  it('previews the moved services, the removed versions and the change needed in the stack file', () => {
     const stack = { 'com.docker.stack.namespace': 'shop' }
     const plan = planRotation(rotate('shop_db', 0), [
       secret('shop_db', [user('shop_api', { stack: 'shop' })], { labels: stack, stack: 'shop' }),
@@ -174,18 +174,18 @@ describe('a rotation', () => {
     const said = rotationPreview(plan, { services: new Map(), facts: new Map() })
     const texts = said.consequences.map(({ text }) => text)
     expect(texts).toEqual([
-      'shop_db_v2 is made.',
+      'shop_db_v2 is created.',
       'shop_api moves from shop_db to shop_db_v2.',
       'shop_db is removed.',
-      'The file of stack shop should name shop_db_v2.',
+      'Update the file of stack shop to use shop_db_v2.',
     ])
-    expect(said.consequences[0]?.detail).toBe('With the new value.')
+    expect(said.consequences[0]?.detail).toBe('It has the new value.')
     expect(said.consequences[1]?.detail).toContain('/run/secrets/pw')
     expect(said.consequences.at(-1)?.detail).toContain('external: true and name: shop_db_v2')
     expect(said.destructive).toBe(true)
   })
 
-  it('makes a version that does not go with the stack, and calls external only what does not', () => {
+  it('creates the version outside the stack, and suggests external only for versions outside the stack', () => {
     const stack = { 'com.docker.stack.namespace': 'shop' }
     const all = [
       secret('shop_db', [], { labels: { ...stack, team: 'blue' }, stack: 'shop' }),
@@ -195,16 +195,16 @@ describe('a rotation', () => {
     expect(made).toBe('docker secret create --label team=blue shop_db_v3 -')
     const back = planRotation({ ...rotate('shop_db_v2'), data: { from: 'version', name: 'shop_db' } }, all)
     const { consequences } = rotationPreview(back, { services: new Map(), facts: new Map() })
-    expect(consequences.at(-1)?.detail).toContain('name: shop_db at this secret, without external: true')
+    expect(consequences.at(-1)?.detail).toContain('name: shop_db on this secret, without external: true')
   })
 })
 
-it('removing an unused secret names the services that a rollback would lead back to it', () => {
+it('removing an unused secret lists the services that need it for a rollback', () => {
   const { consequences } = removeObjectsPreview('secret', [secret('db', [], { rollbacks: ['web'] })])
-  expect(consequences.map(({ text }) => text)).toContain('web cannot be rolled back any more.')
+  expect(consequences.map(({ text }) => text)).toContain('web can no longer be rolled back.')
 })
 
-describe('a moved spec', () => {
+describe('replacing references in a spec', () => {
   const to = { id: 'new', name: 'db_v2' }
   const spec = rawSpec.parse({
     Name: 'web',
@@ -224,7 +224,7 @@ describe('a moved spec', () => {
     Surprise: true,
   })
 
-  it('has another id and name at the same target, owner and mode; nothing else differs', () => {
+  it('changes only the ID and name, keeping the target, owner and mode', () => {
     const moved = movedSpec(spec, 'secret', new Set(['old']), to)
     const container = spec.TaskTemplate.ContainerSpec
     const [first, other] = referencesIn(container?.['Secrets'])
@@ -236,7 +236,7 @@ describe('a moved spec', () => {
     })
   })
 
-  it('takes the credential spec along where it is a config', () => {
+  it('also updates the credential spec for a config', () => {
     const moved = movedSpec(spec, 'config', new Set(['old']), to)
     expect(moved?.TaskTemplate.ContainerSpec).toMatchObject({
       Configs: [{ Runtime: {}, ConfigID: 'new', ConfigName: 'db_v2' }],
@@ -244,7 +244,7 @@ describe('a moved spec', () => {
     })
   })
 
-  it('is none where the service does not use what is left', () => {
+  it('returns null if the service uses none of the old versions', () => {
     expect(movedSpec(spec, 'secret', new Set(['else']), to)).toBeNull()
   })
 })

@@ -1,4 +1,4 @@
-// The docker commands that a rotation amounts to. What the new version holds comes by stdin.
+// The equivalent Docker commands for a rotation. The new value is read from stdin.
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { labelsOn, type Mover, type RotationPlan } from './rotationPlan.ts'
 
@@ -7,7 +7,7 @@ export function rotationCommands({ kind, from, to, existing, movers, pruned }: R
   const template = from.templating === null ? [] : ['--template-driver', from.templating]
   return [
     ...(existing === null ? [shellLine(['docker', kind, 'create', ...labels, ...template, to, '-'])] : []),
-    // Without a flag it resumes an update that is paused.
+    // With no flags, `docker service update` resumes a paused update.
     ...movers.map((mover) =>
       shellLine(['docker', 'service', 'update', ...flags(kind, to, mover), mover.name]),
     ),

@@ -1,4 +1,4 @@
-// What rotating a secret or config comes to: the new version's name, who moves, what stays and what goes. Pure.
+// Plans a rotation: the name of the new version, the services to update, and the versions to keep or remove.
 import { byName } from '../../../shared/text/byName.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
@@ -12,53 +12,55 @@ export interface Mover {
   readonly id: string
   readonly name: string
   readonly stack: string | null
-  /** Each of its references to another version than `to`. None: it uses that already, but its update to it is paused. */
+  /** Its references to versions other than `to`. Empty if it already uses `to` but that update is paused. */
   readonly uses: ReadonlyArray<{ readonly from: string; readonly user: ObjectUser }>
 }
 
 export interface RotationPlan {
   readonly kind: ObjectKind
-  /** The one that was asked about: its labels and template go on. */
+  /** The object being rotated. The new version inherits its labels and template driver. */
   readonly from: SwarmObject
-  /** The name of the version that all services use in the end. */
+  /** The name of the target version. */
   readonly to: string
-  /** It is there already: nothing is made. */
+  /** The target version if it already exists, in which case nothing is created. */
   readonly existing: SwarmObject | null
   readonly movers: readonly Mover[]
-  /** Versions that stay besides `to`: first those that services use until now, then the newest. */
+  /** Old versions to keep: those currently in use first, then the most recent. */
   readonly kept: readonly SwarmObject[]
-  /** Versions that go, once nobody uses them. */
+  /** Versions to remove once they are unused. */
   readonly pruned: readonly SwarmObject[]
-  /** Of the same name but for the version, and perhaps things of their own: their services stay with them. */
+  /** Objects with the same base name that may be independent. Their services are not updated. */
   readonly apart: readonly SwarmObject[]
 }
 
 /**
- * What a rotation makes bears the name of the first version. Names alone do not tell: api-v1 and api-v2 may be two
- * generations that run side by side.
+ * Rotated versions carry the original's name in this label. Names alone are ambiguous: api-v1 and api-v2 may
+ * be separate objects that are used side by side.
  */
 export const firstLabel = 'swarmdeck.version-of'
 export const firstOf = ({ name, labels }: SwarmObject): string => labels[firstLabel] ?? name
 
 /**
- * The labels that go on to the new version. Not the stack's: its file can only name that version as external, and what
- * bears the label is removed with the stack.
+ * The stack label is not inherited: the stack file can only refer to the new version as external, and objects
+ * with that label are removed with the stack.
  */
 export const labelsOn = ({ labels }: SwarmObject): ReadonlyArray<readonly [string, string]> =>
   Object.entries(labels).filter(([key]) => key !== firstLabel && key !== stackLabel)
 
 /**
- * Moves who uses the one that was asked about, or what a rotation made of the same; all versions' services only where one
- * version is asked for by itself. @param all every object of the kind. Errors: `engine.notFound`, `input.invalid` for what cannot be rotated.
+ * Moves the services that use the requested object or a version rotated from the same original. If the object
+ * is also the target version, the services of all similarly named versions move.
+ * Errors: `engine.notFound`, `input.invalid` if the object cannot be rotated.
+ * @param all every object of this kind
  */
 export function planRotation(action: RotateAction, all: readonly SwarmObject[]): RotationPlan {
   const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
   const reference = action.kind === 'secret.rotate' ? action.secret : action.config
   const from = find(kind, all, reference)
   if (from.driver !== null) {
-    throw new AppError('input.invalid', `${from.name} is kept by the plugin ${from.driver}.`, {
+    throw new AppError('input.invalid', `${from.name} is stored by the plugin ${from.driver}.`, {
       field: kind,
-      hint: 'Rotate it where that plugin takes it from, then restart the services.',
+      hint: 'Rotate it in the plugin’s backend, then restart the services.',
     })
   }
   const family = all.filter(({ base }) => base === from.base)
@@ -70,12 +72,12 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
       all.map(({ name }) => name),
     )
   if (to.length > 64) {
-    throw new AppError('input.invalid', `${to} is longer than the 64 characters that a name may have.`, {
+    throw new AppError('input.invalid', `The name ${to} exceeds the limit of 64 characters.`, {
       field: kind,
-      hint: 'Create one with a shorter name and give it to the services.',
+      hint: 'Create a replacement with a shorter name and add it to the services.',
     })
   }
-  // What services run with now is what one goes back to, also where a newer version was made and never used.
+  // Versions in use sort first because they are the rollback target, even if a newer unused version exists.
   const isSame = (each: SwarmObject): boolean => firstOf(each) === firstOf(from)
   const rest = family.filter(({ name }) => name !== to)
   const others = rest
@@ -83,7 +85,7 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))
   const movers = moversOf(others, existing)
   const moving = new Set(movers.map(({ name }) => name))
-  // A service that moves is rolled back to what it uses now; any other may still need an older one.
+  // A moved service rolls back to its current version. Any other service may still need an older version.
   const pruned = others
     .slice(action.keep)
     .filter((each) => isSame(each) && each.rollbacks.every((name) => moving.has(name)))

@@ -1,4 +1,3 @@
-// What a rotation would do: who moves, what stays, what goes, and what stack files should say from then on. Pure.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { isJob, type Service } from '../../../shared/model/service.ts'
 import { pathInContainer } from '../../../shared/model/swarmObject.ts'
@@ -24,26 +23,26 @@ export function rotationPreview(plan: RotationPlan, scene: RotationScene): Previ
     title: existing === null ? `Rotate ${from.base}?` : `Move every service to ${to}?`,
     intro:
       movers.length > 1
-        ? 'One service after the other, each followed until it runs as asked; the first that does not stops the rest.'
+        ? 'Services are updated one at a time. Each must finish before the next starts, and a failure stops the rotation.'
         : '',
     consequences: [
       existing === null
-        ? consequence('ok', `${to} is made.`, `With the new value${labelsToo(plan)}.`)
-        : consequence('ok', `${to} is there already.`, 'Nothing new is made.'),
+        ? consequence('ok', `${to} is created.`, `It has the new value${labelsToo(plan)}.`)
+        : consequence('ok', `${to} already exists.`, 'No new version is created.'),
       ...movers.slice(0, rest > 1 ? mostMovers : movers.length).flatMap((mover) => move(plan, mover, scene)),
       ...(rest > 1 ? [consequence('busy', `${rest} more services move.`)] : []),
       ...(movers.length === 0 && apart.length === 0
         ? [
             existing !== null && existing.users.length > 0
-              ? consequence('idle', 'Every service that uses it has that version already.')
+              ? consequence('idle', 'Every service that uses it is already on this version.')
               : consequence('idle', 'No service uses any version of it.'),
           ]
         : []),
       ...apart.map(({ name, users }) =>
         consequence(
           'idle',
-          `${name} stays as it is, with ${listed([...new Set(users.map(({ service }) => service))], 6)}.`,
-          'It may be a thing of its own: no rotation made it. To move all services to one version, choose that among the versions.',
+          `${name} is unchanged and still used by ${listed([...new Set(users.map(({ service }) => service))], 6)}.`,
+          'It was not created by a rotation, so it may be unrelated. To move all services to one version, select it in the list of versions.',
         ),
       ),
       ...keptPasswords(plan, scene),
@@ -52,8 +51,8 @@ export function rotationPreview(plan: RotationPlan, scene: RotationScene): Previ
         : [
             consequence(
               'idle',
-              `${listed(kept.map(({ name }) => name))} ${kept.length === 1 ? 'stays' : 'stay'}, unused.`,
-              movers.length === 0 ? '' : 'To go back to.',
+              `${listed(kept.map(({ name }) => name))} ${kept.length === 1 ? 'is' : 'are'} kept but unused.`,
+              movers.length === 0 ? '' : 'This allows a rollback.',
             ),
           ]),
       ...(pruned.length === 0
@@ -65,7 +64,7 @@ export function rotationPreview(plan: RotationPlan, scene: RotationScene): Previ
                 pruned.map(({ name }) => name),
                 8,
               )} ${pruned.length === 1 ? 'is' : 'are'} removed.`,
-              `Once nobody uses ${pruned.length === 1 ? 'it' : 'them'}; a rollback of a service to ${pruned.length === 1 ? 'it' : 'them'} is then not possible.`,
+              `This happens once no service uses ${pruned.length === 1 ? 'it' : 'them'}. Services can then no longer be rolled back to ${pruned.length === 1 ? 'it' : 'them'}.`,
             ),
           ]),
       ...stacks.map((stack) => toName(plan, stack)),
@@ -73,24 +72,24 @@ export function rotationPreview(plan: RotationPlan, scene: RotationScene): Previ
     confirm: existing === null ? `Rotate ${from.base}` : `Move to ${to}`,
     destructive: pruned.length > 0,
     typedName: pruned.length > 0 ? from.base : null,
-    note: movers.length > 1 ? 'Can be stopped between two services.' : null,
+    note: movers.length > 1 ? 'Can be stopped between services.' : null,
   }
 }
 
 const labelsToo = ({ from }: RotationPlan): string =>
-  labelsOn(from).length === 0 ? '' : `, and the labels of ${from.name}`
+  labelsOn(from).length === 0 ? '' : ` and the labels of ${from.name}`
 
-/** Only what no stack made may a file call external: removing the stack takes the rest. */
+/** An object that belongs to the stack is removed with it, so it must not be marked as external. */
 const toName = ({ kind, to, existing }: RotationPlan, stack: string): Consequence =>
   consequence(
     'warn',
-    `The file of stack ${stack} should name ${to}.`,
+    `Update the file of stack ${stack} to use ${to}.`,
     existing?.stack === stack
-      ? `Set name: ${to} at this ${kind}, without external: true: it belongs to the stack, and goes when that is removed.`
-      : `Set external: true and name: ${to} at this ${kind}; else its next deploy leads the services back. It stays when the stack is removed.`,
+      ? `Set name: ${to} on this ${kind}, without external: true. It belongs to the stack and is removed with it.`
+      : `Set external: true and name: ${to} on this ${kind}, or the next deploy reverts the services. It is kept when the stack is removed.`,
   )
 
-/** Databases read the file of their password only when they are first set up. */
+/** Databases read their password file only during initialization. */
 function keptPasswords({ kind, movers }: RotationPlan, { facts }: RotationScene): Consequence[] {
   const databases = movers.filter(({ id }) => {
     const { image = '', env = [] } = facts.get(id) ?? {}
@@ -103,8 +102,8 @@ function keptPasswords({ kind, movers }: RotationPlan, { facts }: RotationScene)
   return [
     consequence(
       'warn',
-      'A database keeps its old password until it is changed there too.',
-      `${listed(databases.map(({ name }) => name))} took it when it was first set up, and refuses whoever comes with the new one until then.`,
+      'A database keeps its old password until you also change it in the database.',
+      `${listed(databases.map(({ name }) => name))} stored the password during initialization and will reject the new one until then.`,
     ),
   ]
 }
@@ -119,22 +118,22 @@ function move({ kind, to }: RotationPlan, { id, name, uses }: Mover, scene: Rota
   const how = runsAsJob
     ? 'its job runs again'
     : count === 0
-      ? 'no task of it runs'
+      ? 'no tasks are running'
       : `${counted(count, 'task')} ${count === 1 ? 'restarts' : 'restart'}${facts === undefined ? '' : pace(count, facts.update)}`
   return [
     uses.length === 0
       ? consequence(
           'busy',
-          `${name} goes on with its update to ${to}.`,
-          'It is paused: some of its tasks may still be those of before.',
+          `${name} resumes its update to ${to}.`,
+          'The update is paused, so some tasks may still use the old version.',
         )
-      : consequence('busy', `${name} moves from ${froms} to ${to}.`, `Still at ${targets}; ${how}.`),
+      : consequence('busy', `${name} moves from ${froms} to ${to}.`, `Still mounted at ${targets}; ${how}.`),
     ...(service !== undefined && !runsAsJob && service.running < service.desired
       ? [
           consequence(
             'warn',
-            `${name} runs ${service.running} of ${service.desired} now.`,
-            'Services after it wait until it runs as asked, and stay as they are where it does not.',
+            `${name} has ${service.running} of ${service.desired} tasks running.`,
+            'The remaining services wait until all of its tasks are running, and are not updated if that fails.',
           ),
         ]
       : []),
@@ -142,8 +141,8 @@ function move({ kind, to }: RotationPlan, { id, name, uses }: Mover, scene: Rota
       ? [
           consequence(
             'warn',
-            `${name} serves nothing in between.`,
-            'All of its old tasks stop before the first new one runs.',
+            `${name} is unavailable during the update.`,
+            'All of its old tasks stop before the first new task starts.',
           ),
         ]
       : []),

@@ -1,4 +1,4 @@
-// What each action sends to an engine, against a real HTTP server that keeps one service and its version.
+// Checks the requests that each action sends, using a fake engine that stores one service and its version.
 import { afterEach, expect, test } from 'vitest'
 import { z } from 'zod'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
@@ -31,7 +31,7 @@ const startingSpec = () => ({
   SomethingNew: 'stays',
 })
 
-/** @param beforeUpdate runs when an update arrives, as somebody quicker would */
+/** @param beforeUpdate runs when an update arrives, to simulate a concurrent change */
 async function serviceEngine(
   kept: Kept,
   beforeUpdate: (kept: Kept, request: FakeRequest) => void = () => {},
@@ -83,7 +83,7 @@ const run = (input: ActionInput, login: string | null = null) =>
   })
 const updates = () => fake!.requests.filter(({ path }) => path.endsWith('/update'))
 
-test('scaling touches the number only: every other field survives, known or not', async () => {
+test('scaling changes only the replica count and preserves all other fields, including unknown ones', async () => {
   const kept = { version: 5, spec: startingSpec() }
   await serviceEngine(kept)
   const accepted = await run({ kind: 'service.scale', service: 'web', replicas: 4, from: 2 })
@@ -92,7 +92,7 @@ test('scaling touches the number only: every other field survives, known or not'
   expect(accepted.undo).toEqual({ kind: 'service.scale', service: 'web', replicas: 2, from: 4 })
 })
 
-test('a change that came too late is read again and applied to the newer spec', async () => {
+test('retries an out-of-sequence update against the latest spec', async () => {
   const kept = { version: 5, spec: startingSpec() }
   let once = true
   await serviceEngine(kept, (each) => {
@@ -106,7 +106,7 @@ test('a change that came too late is read again and applied to the newer spec', 
   expect(kept.spec).toMatchObject({ Labels: { other: 'change' }, Mode: { Replicated: { Replicas: 4 } } })
 })
 
-test('where the very field moved meanwhile, the second says what changed and sends nothing', async () => {
+test('reports a conflict if someone else changed the same field', async () => {
   const kept = { version: 5, spec: startingSpec() }
   let once = true
   await serviceEngine(kept, (each) => {
@@ -117,13 +117,13 @@ test('where the very field moved meanwhile, the second says what changed and sen
   })
   await expect(run({ kind: 'service.scale', service: 'web', replicas: 4, from: 2 })).rejects.toMatchObject({
     code: 'engine.conflict',
-    message: 'The replicas of web changed meanwhile: it was 2 when you looked and is 9 now.',
+    message: 'The replica count of web changed in the meantime: it was 2 and is now 9.',
     details: { was: 2, now: 9 },
   })
   expect(kept.spec['Mode']).toEqual({ Replicated: { Replicas: 9 } })
 })
 
-test('gives up where others are always quicker', async () => {
+test('gives up after repeated concurrent updates', async () => {
   const kept = { version: 5, spec: startingSpec() }
   await serviceEngine(kept, (each) => {
     each.version += 1
@@ -134,7 +134,7 @@ test('gives up where others are always quicker', async () => {
   expect(updates().length).toBe(6)
 })
 
-test('an image is pinned to its digest with the platforms of the registry’s answer', async () => {
+test('pins an image to the digest and platforms that the registry returns', async () => {
   const kept = { version: 5, spec: startingSpec() }
   await serviceEngine(kept)
   const accepted = await run({ kind: 'service.image', service: 'web', image: 'docker.io/library/good' })
@@ -152,7 +152,7 @@ test('an image is pinned to its digest with the platforms of the registry’s an
   expect(accepted.undo).toMatchObject({ image: 'web:1', from: `good:latest@${digest}` })
 })
 
-test('the newest version is looked for from what runs by then', async () => {
+test('looks up the newest version based on the current image', async () => {
   const kept = { version: 5, spec: startingSpec() }
   await serviceEngine(kept)
   const wish = action.parse({ kind: 'service.image', service: 'web', image: 'old:0.1', newest: 'patch' })
@@ -168,7 +168,7 @@ test('the newest version is looked for from what runs by then', async () => {
   expect(accepted.action).toMatchObject({ image: 'good:1.1' })
 })
 
-test('where the registry says no, the update goes on without a digest and warns', async () => {
+test('updates without a digest and warns if the registry denies access', async () => {
   const kept = { version: 5, spec: startingSpec() }
   await serviceEngine(kept)
   const accepted = await run({ kind: 'service.image', service: 'web', image: 'private/app:2' })
@@ -177,7 +177,7 @@ test('where the registry says no, the update goes on without a digest and warns'
   expect(accepted.warnings.join()).toMatch(/no digest is recorded/)
 })
 
-test('this machine’s login is sent only when asked for, else the service keeps the one it has', async () => {
+test('sends local registry credentials only on request, and otherwise keeps the service’s credentials', async () => {
   await serviceEngine({ version: 5, spec: startingSpec() })
   await run({ kind: 'service.image', service: 'web', image: 'good:1', withRegistryAuth: true }, 'bG9naW4=')
   expect(updates()[0]).toMatchObject({ registryAuth: 'bG9naW4=' })
@@ -192,10 +192,10 @@ test('this machine’s login is sent only when asked for, else the service keeps
     withRegistryAuth: true,
   })
   expect(updates()[2]?.query.get('registryAuthFrom')).toBe('spec')
-  expect(without.warnings.join()).toMatch(/no login/)
+  expect(without.warnings.join()).toMatch(/no credentials/)
 })
 
-test('a service’s login stays with its registry: another one gets none, and the way back finds it again', async () => {
+test('never sends a service’s credentials to another registry, and restores them when the image is reverted', async () => {
   const kept: Kept = { version: 5, spec: startingSpec() }
   await serviceEngine(kept, (each) => {
     each.previous = each.spec
@@ -212,10 +212,10 @@ test('a service’s login stays with its registry: another one gets none, and th
     image: 'ghcr.io/shop/web:1',
     withRegistryAuth: true,
   })
-  expect(without.warnings.join()).toMatch(/no login for that registry; the nodes pull without one/)
+  expect(without.warnings.join()).toMatch(/no credentials for that registry; the nodes pull anonymously/)
 })
 
-test('an update never takes the placement away: managers crash over that, and again at each start', async () => {
+test('an update never removes Placement, which would put managers in a crash loop', async () => {
   const placed = {
     ...startingSpec(),
     TaskTemplate: { ...startingSpec().TaskTemplate, Placement: { Constraints: ['node.role==worker'] } },
@@ -233,7 +233,7 @@ test('an update never takes the placement away: managers crash over that, and ag
   })
 })
 
-test('a restart counts ForceUpdate up, a rollback asks the engine for its own earlier spec', async () => {
+test('a restart increments ForceUpdate, and a rollback uses Docker’s previous spec', async () => {
   const kept: Kept = { version: 5, spec: startingSpec() }
   await serviceEngine(kept)
   await run({ kind: 'service.restart', service: 'web' })
@@ -247,7 +247,7 @@ test('a restart counts ForceUpdate up, a rollback asks the engine for its own ea
   expect(updates().at(-1)?.query.get('rollback')).toBe('previous')
 })
 
-test('global services and jobs are not scaled', async () => {
+test('global services and jobs cannot be scaled', async () => {
   const kept: Kept = { version: 5, spec: { ...startingSpec(), Mode: { Global: {} } } }
   await serviceEngine(kept)
   await expect(run({ kind: 'service.scale', service: 'web', replicas: 4 })).rejects.toMatchObject({
@@ -257,7 +257,7 @@ test('global services and jobs are not scaled', async () => {
   expect(updates()).toEqual([])
 })
 
-test('a service that is not there is named', async () => {
+test('the error for a missing service includes its name', async () => {
   await serviceEngine({ version: 5, spec: startingSpec() })
   await expect(run({ kind: 'service.remove', service: 'nope' })).rejects.toMatchObject({
     code: 'engine.notFound',
@@ -265,7 +265,7 @@ test('a service that is not there is named', async () => {
   })
 })
 
-test('labels of a node: what someone else set stays, what both touched is a conflict', async () => {
+test('node labels: merges concurrent changes, and reports a conflict if both change the same label', async () => {
   let labels: Record<string, string> = { zone: 'a', theirs: 'new' }
   fake = await fakeEngine(({ path, body }) => {
     if (path === '/nodes') return { body: [] }
@@ -303,7 +303,7 @@ test('labels of a node: what someone else set stays, what both touched is a conf
   ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'pause', now: 'active' } })
 })
 
-test('a change of a node on which the managers gave up for the moment is made from what is there then', async () => {
+test('retries a node update against the latest version after a manager timeout', async () => {
   let version = 3
   let asked = 0
   fake = await fakeEngine(({ path, query }) => {
@@ -348,7 +348,7 @@ test('a label named __proto__ survives every change of its node', async () => {
     '{"Availability":"drain","Labels":{"__proto__":"1","zone":"a"},"Role":"worker"}',
     '{"Availability":"active","Labels":{"__proto__":"1","zone":"b"},"Role":"worker"}',
   ])
-  // What is told of it must be an action again.
+  // The recorded action must still be valid.
   expect(action.safeParse(done).success).toBe(true)
 })
 

@@ -32,7 +32,7 @@ const taskOn = (node: string, { mount = local('db'), state = 'running', day = 1 
 
 interface Case extends Partial<SpecChange> {
   readonly tasks?: readonly object[]
-  /** Null: it was removed. */
+  /** Null if the node was removed. */
   readonly node2?: Partial<SwarmNode> | null
   readonly others?: readonly string[]
   readonly last?: LastLocation

@@ -23,7 +23,7 @@ import { specFacts } from './specFacts.ts'
 /** Where a service ran when Swarmdeck last changed it. Swarm forgets that when it deletes the tasks. */
 export interface LastLocation {
   readonly nodes: readonly string[]
-  /** If that change stopped the service: its `dataSettings` then. While they match, `nodes` is current. */
+  /** The service's `dataSettings`, if that change stopped it. `nodes` is valid as long as they still match. */
   readonly stoppedWith?: string | undefined
 }
 
@@ -33,7 +33,7 @@ export const dataSettings = (spec: Json): string =>
 
 export interface AssessmentDeps {
   readonly engine: Engine
-  /** As they are after the change. */
+  /** The nodes as they will be after the change. */
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly lastLocation: (serviceId: string) => LastLocation | null
   /** Nodes that do not respond are missing from the result. @param nodeIds all nodes if omitted */

@@ -1,14 +1,14 @@
-// A service's spec in the one form in which what was sent and what the engine gives back are the same: without what means
-// nothing, and without the engine's own defaults.
+// Normalizes a service spec so that the spec that was sent and the spec that Docker returns compare equal.
+// Empty values and Docker's defaults are removed.
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { at, isRecord, listOf, recordOf, stable, textOf, withAt } from '../../../shared/util/json.ts'
 
-/** Networks' names by id. */
+/** Network names by ID. */
 export type NetworkNames = ReadonlyMap<string, string>
 
-/** Their values are the user's own: an empty one is one. */
+/** In these maps, an empty value is still a value. */
 const ownKeys = new Set(['Labels', 'Options', 'DriverOpts', 'Sysctls'])
-/** Being there with nothing in it says something. */
+/** For these keys, an empty object differs from a missing one. */
 const telling = new Set([
   'Global',
   'ReplicatedJob',
@@ -17,7 +17,7 @@ const telling = new Set([
   'RollbackConfig',
   'TmpfsOptions',
 ])
-/** Nothing and zero are two things (pointers in the Engine API). */
+/** These are pointers in the Engine API, so zero differs from unset. */
 const exact = new Set([
   'Init',
   'Replicas',
@@ -27,7 +27,7 @@ const exact = new Set([
   'Delay',
   'Window',
 ])
-/** What the engine puts where nothing was said. */
+/** The values that Docker fills in for unset fields. */
 const defaults: Readonly<Record<string, string>> = {
   Runtime: 'container',
   Isolation: 'default',
@@ -36,12 +36,12 @@ const defaults: Readonly<Record<string, string>> = {
   PublishMode: 'ingress',
   Protocol: 'tcp',
 }
-/** Words that the engine reads in any letters and gives back in small ones, as in `TCP`. */
+/** Docker accepts these values in any case, such as `TCP`, and returns them in lowercase. */
 const anyCase = new Set(['Protocol', 'PublishMode', 'Propagation'])
-/** Taken by the engine and kept nowhere: of a mount, how closely host and container agree. */
+/** Docker accepts a mount's consistency option but does not store it. */
 const forgotten = 'Consistency'
 
-/** Lists in which nothing hangs on the order; the docker CLI sorts some of them, other tools do not. */
+/** Order has no meaning in these lists. The Docker CLI sorts some of them, and other tools do not. */
 const unordered: ReadonlyArray<readonly string[]> = [
   ['TaskTemplate', 'Networks'],
   ['TaskTemplate', 'ContainerSpec', 'Env'],
@@ -51,11 +51,11 @@ const unordered: ReadonlyArray<readonly string[]> = [
   ['TaskTemplate', 'Placement', 'Constraints'],
   ['EndpointSpec', 'Ports'],
 ]
-/** Of a variable that is set twice, the last one counts: those two keep their order. */
+/** Variables sort by name only. The last duplicate wins, so duplicates must keep their order. */
 const orderOf = (path: readonly string[], item: unknown): string =>
   path.at(-1) === 'Env' ? (textOf(item).split('=')[0] ?? '') : stable(item)
 
-/** @param networks of the swarm, for those that the spec names by id */
+/** @param networks used to replace network IDs in the spec with names */
 export function canonical(spec: Json, networks: NetworkNames): Json {
   let told = recordOf(pruned('', spec, false))
   const replicated = recordOf(spec['Mode'])['Replicated']
@@ -73,7 +73,7 @@ export function canonical(spec: Json, networks: NetworkNames): Json {
   if (isRecord(told['EndpointSpec']) && Object.keys(told['EndpointSpec']).length === 0) {
     told = withAt(told, ['EndpointSpec'], undefined)
   }
-  // To the engine, no policy and one that says what it does anyway are two things: tasks start again for it.
+  // Docker treats a missing restart policy and an explicit default as different, and restarts tasks for it.
   if (isRecord(at(spec, 'TaskTemplate', 'RestartPolicy'))) {
     const condition = ['TaskTemplate', 'RestartPolicy', 'Condition']
     told = withAt(told, condition, at(told, ...condition) ?? 'any')
@@ -131,8 +131,8 @@ function pruned(key: string, value: unknown, own: boolean): unknown {
 }
 
 /**
- * Whether tasks that run are replaced: as swarmkit's orchestrator decides (IsTaskDirty), which compares what a task is made
- * of and its ports, and looks past placement as long as the node still fits.
+ * Whether running tasks would be replaced. Mirrors SwarmKit's IsTaskDirty, which compares the task template
+ * and ports, and ignores placement as long as the node is still eligible.
  */
 export function restartsTasks(before: Json, after: Json): boolean {
   const made = (spec: Json): string =>

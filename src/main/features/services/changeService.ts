@@ -1,5 +1,5 @@
-// Reads a service, changes one field of its spec and sends it back with the version it was read at. Where somebody else
-// was quicker ("update out of sequence") it reads again and re-applies.
+// Read-modify-write of a service spec with optimistic locking. If someone else updates the service first
+// ("update out of sequence"), the spec is read again and the change is reapplied.
 import { setTimeout as wait } from 'node:timers/promises'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -10,15 +10,15 @@ import { loginSent, ownLoginOf } from '../registries/index.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 
 export interface SpecChange {
-  /** The whole new spec; throws an AppError where the change cannot be (any more). Called again after each re-read. */
+  /** Returns the complete new spec, or throws an AppError if the change is not possible. Runs on each retry. */
   readonly apply: (service: RawService) => RawSpec | Promise<RawSpec>
   readonly query?: Readonly<Record<string, string>>
-  /** X-Registry-Auth; left out, the service keeps the login it has, but for its own registry only. */
+  /** X-Registry-Auth. If omitted, the service keeps its credentials, provided the registry stays the same. */
   readonly registryAuth?: string | undefined
 }
 
 export interface ChangedService {
-  /** As read just before the change that was accepted. */
+  /** The service as it was just before the accepted update. */
   readonly before: RawService
   readonly warnings: readonly string[]
 }
@@ -27,8 +27,8 @@ const attempts = 6
 const answer = z.looseObject({ Warnings: z.array(z.string()).nullish() })
 
 /**
- * POST /services/{id}/update. Errors: what `apply` throws, `engine.notFound`, `engine.conflict` where others keep
- * changing it faster than it can be read.
+ * POST /services/{id}/update. Errors: anything that `apply` throws, `engine.notFound`, and `engine.conflict`
+ * if every attempt loses to a concurrent update.
  */
 export async function changeService(
   engine: Engine,
@@ -59,7 +59,7 @@ export async function changeService(
       if (attempt === attempts) {
         throw new AppError(
           'engine.conflict',
-          `${before.Spec.Name} keeps being changed by someone else; ${attempts} attempts came too late.`,
+          `Could not update ${before.Spec.Name} after ${attempts} attempts because someone else keeps changing it.`,
           { cause: error },
         )
       }
@@ -69,8 +69,8 @@ export async function changeService(
 }
 
 /**
- * With tasks that have a Placement and a spec that has none, managers crash, and again at each start (swarmkit's nodeMatches reads
- * through a null pointer). An empty one means the same.
+ * If tasks have a Placement and the spec has none, managers go into a crash loop (SwarmKit's nodeMatches
+ * dereferences a nil pointer). An empty Placement has the same meaning and is safe.
  */
 const keepingPlacement = (before: RawSpec, after: RawSpec): RawSpec =>
   losesPlacement(before, after) ? { ...after, TaskTemplate: { ...after.TaskTemplate, Placement: {} } } : after
@@ -78,10 +78,10 @@ const keepingPlacement = (before: RawSpec, after: RawSpec): RawSpec =>
 export const losesPlacement = (before: RawSpec, after: RawSpec): boolean =>
   Boolean(before.TaskTemplate.Placement) && !after.TaskTemplate.Placement
 
-/** How swarm refuses a version that is no longer the newest. */
+/** Swarm's error for an update that is based on an outdated version. */
 export const isOutOfSequence = (error: unknown): boolean => /out of sequence/i.test(engineWords(error))
 
-/** The error for a change whose reader saw another value than there is now. */
+/** The error for a value that has changed since the caller read it. */
 export function movedMeanwhile(
   about: string,
   was: unknown,
@@ -90,7 +90,7 @@ export function movedMeanwhile(
 ): AppError {
   return new AppError(
     'engine.conflict',
-    `${about} changed meanwhile: it was ${inWords(was)} when you looked and is ${inWords(now)} now.`,
+    `${about} changed in the meantime: it was ${inWords(was)} and is now ${inWords(now)}.`,
     { details: { was, now } },
   )
 }

@@ -1,5 +1,5 @@
-// The action that changes settings of one service: sent, followed, kept in the file of its stack, and with its way back.
-// `scale.ts` is the shortest that is made of it.
+// Shared by the actions that change a service's settings: sends the update, tracks it, updates the stack file
+// and builds the undo action. See `scale.ts` for the simplest example.
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
 import type { Asked, PreviewBody } from '../../core/actions/define.ts'
@@ -13,13 +13,13 @@ import { stable } from '../../../shared/util/json.ts'
 type Wish = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
 
 interface Change {
-  /** The spec as it is to be, as its stack's file says it. Errors: why it cannot be (any more). */
+  /** Returns the new spec as the stack file would describe it. Throws if the change is not possible. */
   readonly apply: (spec: RawSpec) => RawSpec
-  /** Null where there is nothing to take back. */
+  /** Returns null if there is nothing to undo. */
   readonly undo: (before: RawSpec, after: RawSpec) => Action | null
-  /** The action with what was found out. */
+  /** Returns the action with the resolved service name and previous values filled in. */
   readonly done: (before: RawSpec) => Action
-  /** What the engine gets besides, for another image. */
+  /** The additional data that Docker needs for an image change. */
   readonly image?: {
     readonly into: (spec: RawSpec) => RawSpec
     readonly login: string | undefined
@@ -80,7 +80,6 @@ export async function changeWithFile(asked: Asked, wish: Wish, change: Change): 
   }
 }
 
-/** What it would do to the service, and to the file of its stack. */
 export const previewWithFile = (
   asked: Asked,
   wish: Wish,

@@ -1,11 +1,11 @@
-// A new service against an HTTP server: settings that its draft has no field of its own for.
+// Covers settings that have no dedicated field in the service draft.
 import { expect, it } from 'vitest'
 import { action, commandLine } from '../../../shared/actions/index.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 
-it('gets secrets, logging and a user, as the docker command shown would give them', async () => {
+it('creates a service with secrets, logging and a user, matching the displayed Docker command', async () => {
   const fake = await fakeEngine(({ method, path }) => {
     if (path === '/secrets') return { body: [{ ID: 's1', Spec: { Name: 'key' } }] }
     if (path === '/services') return { body: [] }

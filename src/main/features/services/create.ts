@@ -1,4 +1,3 @@
-// Create a service from a draft.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
@@ -29,8 +28,8 @@ const created = z.looseObject({
 const network = z.looseObject({ Id: z.string() })
 
 /**
- * POST /services/create. Errors: `input.invalid` at the field for a network that is not there, `engine.conflict` at
- * `draft.name` for a name that is taken, `engine.invalid` for what the engine refuses.
+ * POST /services/create. Errors: `input.invalid` for a missing network, `engine.conflict` on `draft.name` if
+ * the name is taken, `engine.invalid` if Docker rejects the spec.
  */
 export async function createService(
   engine: Engine,
@@ -44,10 +43,10 @@ export async function createService(
   )
   const { settings = [] } = draft
   const names = await namesFor(engine, settings, signal)
-  // Known here, it helps to look the image up; it goes along only where that is asked for.
-  const known = await logins(draft.image)
-  const resolved = await resolveImage(engine, draft.image, known ?? undefined, signal)
-  const login = draft.withRegistryAuth && resolved.isLoginRefused !== true ? known : null
+  // Stored credentials are always used for the image lookup, but are sent to the swarm only on request.
+  const stored = await logins(draft.image)
+  const resolved = await resolveImage(engine, draft.image, stored ?? undefined, signal)
+  const login = draft.withRegistryAuth && resolved.isLoginRefused !== true ? stored : null
   const answer = created.parse(
     await engineRequest(
       engine,
@@ -70,7 +69,9 @@ export async function createService(
     target: { kind: 'service', id: answer.ID, name: draft.name },
     follow: { kind: 'serviceConverges', serviceId: answer.ID, rollback: false },
     warnings: [
-      ...(draft.withRegistryAuth && known === null ? ['This machine has no login for that registry.'] : []),
+      ...(draft.withRegistryAuth && stored === null
+        ? ['This computer has no credentials for that registry.']
+        : []),
       ...(resolved.warning === null ? [] : [resolved.warning]),
       ...(answer.Warnings ?? []),
       ...(answer.Warning ? [answer.Warning] : []),
@@ -80,7 +81,7 @@ export async function createService(
   }
 }
 
-/** The CLI sends ids, so that a network of the same name made later changes nothing. */
+/** Like the CLI, send IDs, so that a network created later with the same name has no effect. */
 async function networkId(engine: Engine, name: string, field: string, signal: AbortSignal): Promise<string> {
   const path = `/networks/${encodeURIComponent(name)}`
   try {
@@ -98,17 +99,17 @@ async function networkId(engine: Engine, name: string, field: string, signal: Ab
 
 function atItsField(error: unknown, name: string): unknown {
   if (!(error instanceof AppError) || !/name conflicts|already exists/i.test(error.message)) return error
-  return new AppError('engine.conflict', `There is a service named ${name} already.`, {
+  return new AppError('engine.conflict', `A service named ${name} already exists.`, {
     field: 'draft.name',
-    hint: 'Choose another name, or update the service that is there.',
+    hint: 'Choose another name, or update the existing service.',
     cause: error,
   })
 }
 
-/** Fields as in the Engine API's ServiceSpec; absent where the CLI leaves them out. */
+/** The Engine API's ServiceSpec, without the fields that the CLI omits. */
 export type NewServiceSpec = Readonly<Record<string, unknown>>
 
-/** @param networks the ids of the draft's networks, in its order */
+/** @param networks the IDs of the draft's networks, in the same order */
 export function draftToSpec(
   draft: ServiceDraft,
   { image, platforms }: Pick<ResolvedImage, 'image' | 'platforms'>,
@@ -239,13 +240,13 @@ export function createPreview(draft: ServiceDraft, known: Known): Omit<ActionPre
       consequence(
         'idle',
         `Image ${familiarImage(draft.image)}.`,
-        'The tag is looked up once, so that every node runs the same image.',
+        'The tag is resolved once, so every node runs the same image.',
       ),
     ],
     confirm: `Create ${draft.name}`,
     destructive: false,
     typedName: null,
-    note: 'Can be undone with Remove.',
+    note: 'To undo, remove the service.',
   }
 }
 
@@ -255,8 +256,8 @@ function nameTaken(draft: ServiceDraft, { services }: Known): Consequence[] {
     ? [
         consequence(
           'bad',
-          `There is a service named ${draft.name} already.`,
-          'The engine will refuse another one.',
+          `A service named ${draft.name} already exists.`,
+          'Docker will reject the duplicate name.',
         ),
       ]
     : []
@@ -267,11 +268,11 @@ function start(draft: ServiceDraft, { nodes }: Known): Consequence {
     const count = fittingNodes(nodes.values(), draft.constraints).length
     return consequence(
       'busy',
-      `${counted(count, 'task')} ${count === 1 ? 'starts' : 'start'}, one on each node that fits.`,
+      `${counted(count, 'task')} ${count === 1 ? 'starts' : 'start'}, one on each eligible node.`,
     )
   }
   const { replicas } = draft.mode
-  if (replicas === 0) return consequence('idle', 'No task starts until it is scaled up.')
+  if (replicas === 0) return consequence('idle', 'No tasks start until the service is scaled up.')
   return consequence('busy', `${counted(replicas, 'task')} ${replicas === 1 ? 'starts' : 'start'}.`)
 }
 
@@ -282,8 +283,8 @@ function places(draft: ServiceDraft, { nodes }: Known): Consequence[] {
     return [
       consequence(
         'bad',
-        `No node fits now${rules}.`,
-        'Its tasks wait until one is ready, active and meets every constraint.',
+        `No node is currently eligible${rules}.`,
+        'Tasks stay pending until a node is ready, active and meets every constraint.',
       ),
     ]
   }
@@ -292,20 +293,22 @@ function places(draft: ServiceDraft, { nodes }: Known): Consequence[] {
   const room = perNode * fitting.length
   if (draft.mode.kind === 'replicated' && perNode > 0 && draft.mode.replicas > room) {
     const why = hostPort
-      ? 'A host-mode port can be taken once a node.'
-      : `At most ${perNode} may run on a node.`
-    return [consequence('warn', `Only ${room} of ${draft.mode.replicas} find a node${rules}.`, why)]
+      ? 'Only one task per node can use a host-mode port.'
+      : `The limit is ${perNode} per node.`
+    return [
+      consequence('warn', `Only ${room} of ${draft.mode.replicas} tasks can be scheduled${rules}.`, why),
+    ]
   }
   return [
     consequence(
       'ok',
-      `${fitting.length} of ${counted(nodes.size, 'node')} may take them${rules}.`,
+      `${fitting.length} of ${counted(nodes.size, 'node')} can run the service${rules}.`,
       listed(fitting.map(({ hostname }) => hostname)),
     ),
   ]
 }
 
-/** @param services those that may hold them */
+/** @param services the services that may already publish these ports */
 export function portsTaken(
   wanted: ServiceDraft['ports'],
   services: Iterable<Pick<Service, 'name' | 'ports'>>,
@@ -323,21 +326,17 @@ export function portsTaken(
       holder.ports.some(({ published, mode }) => published === port.published && mode === 'ingress')
     return [
       both
-        ? consequence(
-            'bad',
-            `Port ${what} is published by ${holder.name} already.`,
-            'The engine will refuse it.',
-          )
+        ? consequence('bad', `Port ${what} is already published by ${holder.name}.`, 'Docker will reject it.')
         : consequence(
             'warn',
-            `Port ${what} is used by ${holder.name} too.`,
-            'On a node that runs both, the second finds it taken.',
+            `Port ${what} is also used by ${holder.name}.`,
+            'If both run on the same node, the second one cannot bind the port.',
           ),
     ]
   })
 }
 
-/** Ports of the routing mesh where a node's kernel is known not to do it. */
+/** Warns about ingress ports if a node's kernel is known not to support the routing mesh. */
 export function portsUnanswered(
   wanted: ServiceDraft['ports'],
   known: Pick<ClusterState, 'nodes' | 'strains'>,
@@ -350,7 +349,7 @@ export function portsUnanswered(
   return [
     consequence(
       'warn',
-      `Port ${listed(ports.map(String))} will not answer on ${listed(nodes)}.`,
+      `Port ${listed(ports.map(String))} will be unreachable on ${listed(nodes)}.`,
       `${meshCause.charAt(0).toUpperCase()}${meshCause.slice(1)}. ${meshRemedy}.`,
     ),
   ]

@@ -1,4 +1,4 @@
-// Decides whether a change would separate a service from its data. Pure; `assessData.ts` reads the facts.
+// Decides whether a change would separate a service from its data. `assessData.ts` gathers the inputs.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { at, stable, type Json } from '../../../shared/util/json.ts'
@@ -39,7 +39,7 @@ const mountAt = (mounts: Mounts, target: string) =>
 const addressOf = (mount: Mounts[number]): string | null =>
   shareAddress(mount.VolumeOptions?.DriverConfig?.Options ?? {})
 
-/** Mount paths at which a volume in use is exchanged for something else. */
+/** Finds mount paths at which a volume in use would be replaced by a different source. */
 export function findSwaps({ name, before, after }: SpecChange, { mounts }: DataLocation): DataRisk[] {
   const [current, wanted] = [mountsOf(before), mountsOf(after)]
   return writableVolumes(mounts).flatMap((used) => {
@@ -141,7 +141,7 @@ function whyUnusable(
   if (!fitting.includes(node.id)) return `${hostname} cannot take a new task`
   const overlaps = change.restarts && update.order === 'start-first' && replicaCount(change.before) !== 0
   return overlaps && maxTasksPerNode(change.after) * dataNodes <= (replicaCount(change.before) ?? 0)
-    ? `With the update order start-first, the new task does not fit on ${hostname} beside the old one`
+    ? `With the update order start-first, the new task does not fit on ${hostname} alongside the old one`
     : null
 }
 
@@ -158,7 +158,7 @@ function constraintFor({ id, hostname }: SwarmNode, nodes: Nodes): string {
 export const nodeNames = (ids: readonly string[], nodes: Nodes): string =>
   listed([...new Set(ids.map((id) => nodes.get(id)?.hostname ?? 'a removed node'))])
 
-/** The error for a service that has ended up away from its data. */
+/** The error for a service that now runs on a node without its data. */
 export function leftDataBehind(
   service: string,
   dataNodes: readonly string[],

@@ -1,4 +1,4 @@
-// Keeps an update from giving a database an image that cannot be trusted with its files. Pure.
+// Prevents updating a database to an image that may be incompatible with its data files.
 import { z } from 'zod'
 import { majorInWords, majorOf, noVersion } from '../../../shared/databases/databaseEngines.ts'
 import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
@@ -13,37 +13,37 @@ import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 const labels = z.record(z.string(), z.string()).catch({})
 const engineOf = (spec: RawSpec) => databaseIn(labels.parse(spec['Labels']))?.engine
 
-/** @returns `after`. Errors: `input.invalid` at `image`, with `details.raise` for the action that does it. */
+/** Returns `after`. Errors: `input.invalid` on `image`; `details.raise` has the input for the upgrade action. */
 export function keepingMajor(before: RawSpec, after: RawSpec): RawSpec {
   const engine = engineOf(before)
   if (engine === undefined) return after
   const [from, to] = [imageOf(before), imageOf(after)]
   if ([null, majorOf(engine, to)].includes(majorOf(engine, from))) return after
-  const has = `${before.Name} has the data of ${majorInWords(engine, from)}`
+  const has = `${before.Name} has data from ${majorInWords(engine, from)}`
   if (majorOf(engine, to) === null)
-    throw new AppError('input.invalid', `${has}, and this tag can be any version.`, {
+    throw new AppError('input.invalid', `${has}, and this tag could point to any version.`, {
       field: 'image',
       hint: noVersion(engine),
     })
   throw new AppError(
     'input.invalid',
-    `${has}. An image change alone cannot take it to ${majorOf(engine, to)}.`,
+    `${has}. Changing the image alone cannot migrate it to ${majorOf(engine, to)}.`,
     {
       field: 'image',
-      hint: 'Use Raise version… on the page of its app, or on the Database tab of the service: it dumps the data and loads it into a new volume.',
+      hint: 'Use Upgrade… on the app’s page or on the service’s Database tab. It dumps the data and loads it into a new volume.',
       details: { raise: { service: before.Name, image: to } },
     },
   )
 }
 
-/** Errors: `input.invalid` at `service`: a rollback would bring older data back without a word. */
+/** Errors: `input.invalid` on `service` if a rollback would silently bring back older data. */
 export function refuseRollback(now: RawSpec, previous: RawSpec): void {
   const mountsOf = (spec: RawSpec): string => stable(spec.TaskTemplate.ContainerSpec?.['Mounts'])
   const isOtherData = imageOf(now) !== imageOf(previous) && mountsOf(now) !== mountsOf(previous)
   if (engineOf(now) !== undefined && isOtherData)
     throw new AppError('input.invalid', `A rollback would give ${now.Name} the data of another version.`, {
       field: 'service',
-      hint: 'Use Switch… beside that version, on the Database tab of this service.',
+      hint: 'On the service’s Database tab, use Switch… next to that version.',
     })
 }
 
@@ -72,7 +72,7 @@ const BY_KIND = {
   redis: { majorParts: 1, example: '8' },
 } as const satisfies Record<string, Versioning>
 
-/** Images that backups do not know, or that differ from their kind. Matched against the image's path. */
+/** Images that the backup feature does not recognize, or that have their own versioning. Matched by path. */
 const BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
   [/\/(?:timescaledb|paradedb)$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
   [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha)$/, POSTGRES_EXTENSION],

@@ -1,4 +1,3 @@
-// An edit against an HTTP server that keeps one service: what is sent, what is refused, and the way back.
 import { afterEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { action, commandLine, withoutValues } from '../../../shared/actions/index.ts'
@@ -15,7 +14,6 @@ let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 const { signal } = new AbortController()
 
-/** An engine with this one service. */
 async function keeping(spec: Json): Promise<{ spec: Json }> {
   const kept = { spec }
   let version = 1
@@ -59,7 +57,7 @@ const web = {
   Mode: { Replicated: { Replicas: 2 } },
 }
 
-it('sends what was touched and can be undone', async () => {
+it('sends only the edited settings and can be undone', async () => {
   const kept = await keeping(web)
   const { undo, action: done } = await edit(
     { field: 'image', to: 'web:2' },
@@ -88,14 +86,14 @@ it('sends what was touched and can be undone', async () => {
   expect(kept.spec).toEqual(web)
 })
 
-it('is taken back by a rollback where the options of a mount are gone', async () => {
+it('uses a rollback to undo an edit that discarded mount options', async () => {
   await keeping(web)
   expect((await edit({ field: 'mounts', to: [] })).undo).toEqual({ kind: 'service.rollback', service: 'web' })
 })
 
 describe('nothing is sent', () => {
   it.each([
-    [{ field: 'replicas', from: 3, to: 4 }, 'engine.conflict', /was 3 when you looked and is 2 now/],
+    [{ field: 'replicas', from: 3, to: 4 }, 'engine.conflict', /was 3 and is now 2/],
     [{ field: 'env', name: 'PASSWORD', from: 'seen', to: 'x' }, 'engine.conflict', /^(?!.*(old|seen))/],
     [{ field: 'networks', to: ['nowhere'] }, 'input.invalid', /no network nowhere/],
   ])('for %o', async (change, code, message) => {
@@ -109,7 +107,7 @@ const requests = z.record(
   z.string(),
   z.object({ requests: z.array(z.object({ path: z.string(), body: z.unknown().optional() })) }),
 )
-it('a service of an example stack is the same again after each change and its way back', () => {
+it('reverting each kind of change restores the services of the example stacks', () => {
   const specs = corpusFiles('stacks').flatMap((name) =>
     Object.values(requests.parse(golden('stacks', name)))
       .flatMap((recording) => recording.requests)

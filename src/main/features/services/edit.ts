@@ -1,4 +1,4 @@
-// Change any settings of a service at once. What is not named stays as the engine gave it.
+// Changes any number of a service's settings in one update. All other fields are preserved.
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -35,8 +35,8 @@ import { namesFor } from './specNames.ts'
 type EditAction = ActionOf<'service.edit'>
 
 /**
- * Errors: `engine.conflict` where a setting is another than `from` by now, `input.invalid` for a network, secret or config that
- * is not there.
+ * Errors: `engine.conflict` if a setting no longer matches `from`, `input.invalid` for a missing network,
+ * secret or config.
  */
 export function editedSpec(spec: RawSpec, changes: readonly ServiceChange[], names: SpecNames): RawSpec {
   for (const change of changes) {
@@ -44,10 +44,10 @@ export function editedSpec(spec: RawSpec, changes: readonly ServiceChange[], nam
     const now = settingIn(spec, change, names)
     if (isSameSetting(change, now, change.from)) continue
     const field = 'name' in change ? `${change.field}.${change.name}` : change.field
-    // A variable may be a password, which no error is to hold.
+    // An environment variable may be a password, so its value must not appear in the error.
     const inWords = (value: unknown): string =>
       change.field === 'env'
-        ? 'one value'
+        ? 'a hidden value'
         : value === null
           ? 'not set'
           : typeof value === 'string'
@@ -56,20 +56,24 @@ export function editedSpec(spec: RawSpec, changes: readonly ServiceChange[], nam
     throw movedMeanwhile(`${field} of ${spec.Name}`, change.from, now, inWords)
   }
   if (replicasOf(spec) === null && changes.some(({ field }) => field === 'replicas')) {
-    throw new AppError('input.invalid', `${spec.Name} is not replicated, so it has no number of replicas.`, {
-      field: 'replicas',
-    })
+    throw new AppError(
+      'input.invalid',
+      `${spec.Name} is not a replicated service, so it has no replica count.`,
+      {
+        field: 'replicas',
+      },
+    )
   }
   return rawSpec.parse(
     changes.reduce((so: Readonly<Record<string, unknown>>, each) => withSetting(so, each, names), spec),
   )
 }
 
-/** With what the setting was, so that the command line can name what goes. */
+/** Adds the previous value, which the equivalent Docker command needs for its removal flags. */
 const withFrom = (change: ServiceChange, spec: RawSpec, names: SpecNames): ServiceChange =>
   serviceChange.safeParse({ ...change, from: settingIn(spec, change, names) }).data ?? change
 
-/** The changes the other way round, or a rollback where those would not bring everything back, as the options of a mount. */
+/** Reverses the changes. Falls back to a rollback if that would lose something, such as mount options. */
 function undoOf(
   { changes, stackFile }: Pick<EditAction, 'changes' | 'stackFile'>,
   before: RawSpec,
@@ -84,18 +88,18 @@ function undoOf(
   const isWhole = back.length === changes.length && isSame(editedSpec(after, back, names), before)
   if (!isWhole) return { kind: 'service.rollback', service }
   const [was, is] = [before, after].map((spec) => parseImage(imageOf(spec)).registry)
-  // The service may have lost its login for the registry before by then.
+  // By the time of the undo, the service may no longer have credentials for the previous registry.
   return { kind: 'service.edit', service, changes: back, withRegistryAuth: was !== is, stackFile }
 }
 
-/** Each keeps the options of the mount that came out of it. */
+/** Links each original mount to its edited version, so that an undo preserves the mount options. */
 const mountsBefore = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>) =>
   (from ?? []).map((mount) => {
     const later = to?.find(({ was }) => was === mount.target)
     return later === undefined ? mount : { ...mount, was: later.target }
   })
 
-/** The platforms go with the image, whose registry is asked again. */
+/** Ignores platforms, because they are looked up again with the image. */
 const isSame = (one: RawSpec, other: RawSpec): boolean => {
   const [a, b] = [one, other].map((spec) =>
     stable(canonical(withAt(spec, ['TaskTemplate', 'Placement', 'Platforms'], undefined), new Map())),
@@ -103,10 +107,7 @@ const isSame = (one: RawSpec, other: RawSpec): boolean => {
   return a === b
 }
 
-/**
- * Errors: `engine.conflict` where a setting is another than `from` by now, `input.invalid` for a network, secret or config that
- * is not there.
- */
+/** Throws the same errors as `applyEdits`. */
 export function editPreview(action: EditAction, scene: ServiceScene, names: SpecNames): PreviewBody {
   const { service, raw, nodes, services } = scene
   const after = editedSpec(raw.Spec, action.changes, names)
@@ -118,21 +119,21 @@ export function editPreview(action: EditAction, scene: ServiceScene, names: Spec
   const running = restartsTasks(was, is) ? liveTasks(scene.tasks).length : 0
   const [how = '', time = ''] = running === 0 ? [] : pace(running, policy).split('; ')
   const change = counted(fields.length, 'field changes', 'fields change')
-  const stay = counted(count - fields.length, 'other field stays as it is', 'other fields stay as they are')
+  const stay = counted(count - fields.length, 'other field is unchanged', 'other fields are unchanged')
   const replicas = replicasOf(after)
   const touches = (field: ServiceChange['field']): boolean =>
     action.changes.some((each) => each.field === field)
   const fits = (node: SwarmNode | undefined): boolean =>
     node === undefined || meetsConstraints(node, will.service.constraints)
   const others = [...services.values()].filter(({ id }) => id !== service.id)
-  // Swarm looks past a change of placement, as long as the node of a task still fits.
+  // Swarm ignores a placement change as long as the task's node is still eligible.
   const moving =
     running > 0 ? [] : liveTasks(scene.tasks).filter(({ nodeId }) => !fits(nodes.get(nodeId ?? '')))
   const restarts =
     moving.length > 0
       ? counted(moving.length, 'task moves', 'tasks move')
       : running === 0
-        ? 'No task restarts'
+        ? 'No tasks restart'
         : `${counted(running, 'task restarts', 'tasks restart')}${how.replace(',', '')}`
   return {
     subject: service.name,
@@ -146,7 +147,7 @@ export function editPreview(action: EditAction, scene: ServiceScene, names: Spec
             consequence(
               'busy',
               `${counted(moving.length, 'task leaves its node', 'tasks leave their nodes')}.`,
-              `${listed(moving.map((each) => placed(each, nodes)))}: the constraints no longer allow that.`,
+              `${listed(moving.map((each) => placed(each, nodes)))}: the constraints no longer allow this placement.`,
             ),
           ]),
       ...(replicas !== null && touches('replicas')
@@ -171,7 +172,7 @@ export function editPreview(action: EditAction, scene: ServiceScene, names: Spec
   }
 }
 
-/** The title says how many tasks restart, and how fast. */
+/** Drops the task count and pace, which the headline already shows. */
 const withoutPace = ([tasks, ...others]: readonly Consequence[]): Consequence[] =>
   tasks === undefined ? [] : [tasks.detail === '' ? tasks : consequence(tasks.tone, tasks.detail), ...others]
 
@@ -188,7 +189,7 @@ export const edit = defineAction<'service.edit'>({
   run: async (wish, asked) => {
     const { engine, tools, signal } = asked
     const { changes, withRegistryAuth } = wish
-    // A service that is not there should say so before a registry is asked.
+    // Fail early if the service does not exist, before contacting a registry.
     await readService(engine, wish.service, signal)
     const names = await namesFor(engine, changes, signal)
     const image = changes.findLast((each) => each.field === 'image')?.to ?? null

@@ -261,7 +261,7 @@ async function* runInTargets(
     return
   }
   // The tray would show "0 of 2 failed".
-  yield { ...report('Ending'), progress: null }
+  yield { ...report('Finishing'), progress: null }
   if (failure === undefined) throw new AppError('cancelled', 'Canceled before the command ran in every task.')
   if (targets.length === 1 || failed.length === 0) throw failure
   const message = `${failure.message} It failed in ${failed.length} of ${targets.length} tasks.`

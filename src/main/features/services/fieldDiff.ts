@@ -1,18 +1,18 @@
-// What differs between the fields of two things, and whether somebody changed the live ones by hand.
+// Compares two sets of fields and detects drift: manual changes made since the last deploy.
 import { createHash } from 'node:crypto'
 import type { PlanField } from '../../../shared/model/stack.ts'
 import { hidden, type Fields } from './serviceFields.ts'
 
-/** What each field will be: by item, by field, a digest. */
+/** Digests of field values, by item and then by field name. */
 export type FieldDigests = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 export interface FieldDiff {
   readonly fields: PlanField[]
-  /** Of both together. */
+  /** The number of distinct fields on both sides, including unchanged ones. */
   readonly count: number
 }
 
-/** @param deployed the digests of what the last deploy from here made of this item; undefined where there was none */
+/** @param deployed this item's digests from Swarmdeck's last deploy, if there was one */
 export function fieldDiff(now: Fields, after: Fields, deployed: FieldDigests[string] | undefined): FieldDiff {
   const names = [...new Set([...after.keys(), ...now.keys()])]
   const fields = names.flatMap((name) => {
@@ -23,7 +23,7 @@ export function fieldDiff(now: Fields, after: Fields, deployed: FieldDigests[str
     if (shown.now === null || shown.now !== shown.after || !shown.now.includes(hidden)) return [shown]
     return [{ ...shown, after: shown.now === hidden ? 'another value' : `${shown.now} (another value)` }]
   })
-  // The file's image is kept as a label too: one of the two says it.
+  // The stack's image label duplicates the image field, so report the change only once.
   const isImage = fields.some(({ name }) => name === 'image')
   return {
     fields: fields.filter(({ name }) => !isImage || name !== 'deploy.labels.com.docker.stack.image'),
@@ -31,13 +31,13 @@ export function fieldDiff(now: Fields, after: Fields, deployed: FieldDigests[str
   }
 }
 
-/** Names of the fields that are not as they were deployed. How often tasks were restarted by hand is none: deploying keeps it. */
+/** Returns the fields that changed since the deploy. Ignores the restart counter, which a deploy preserves. */
 export const driftOf = (now: Fields, deployed: FieldDigests[string]): string[] =>
   [...new Set([...now.keys(), ...Object.keys(deployed)])].filter(
     (name) => name !== 'force_update' && deployed[name] !== digestOf(now.get(name)?.compare),
   )
 
-/** Digests instead of values: a value may be a password, and only whether it is the same one matters. */
+/** Values may be passwords and only equality matters, so digests are stored instead. */
 export const digestsOf = (fields: Fields): FieldDigests[string] =>
   Object.fromEntries([...fields].map(([name, { compare }]) => [name, digestOf(compare) ?? '']))
 

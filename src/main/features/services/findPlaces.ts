@@ -1,4 +1,4 @@
-// Services for which no node is fit: by constraints, platform, plugins, or what they reserve.
+// Finds services that no node can run because of constraints, platform, plugins or reservations.
 import type { PlanFinding, PlanItem } from '../../../shared/model/stack.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { obstaclesBeside, refusalOf, type Placeable, type Refused } from '../../../shared/swarm/placement.ts'
@@ -17,7 +17,7 @@ function asService(name: string, spec: Json, id = name): Placeable {
   return { id, name, ports, constraints: [...constraints], needs }
 }
 
-/** The nodes that could take a task of it, were they empty. */
+/** The nodes that could run a task of this service, ignoring their current load. */
 export function nodesFor(name: string, spec: Json, nodes: readonly SwarmNode[]): SwarmNode[] {
   const service = asService(name, spec)
   return nodes.filter((node) => refusalOf(node, service) === null)
@@ -44,7 +44,7 @@ export function findPlaces(
   })
 }
 
-/** Updates that would start a new task first, where the old one holds what that needs: they would wait for ever. */
+/** Finds start-first updates that would hang because the old task holds resources that the new task needs. */
 export function findStartFirst(
   wanted: ReadonlyArray<{
     readonly name: string
@@ -67,7 +67,7 @@ export function findStartFirst(
       {
         severity: 'warning' as const,
         code: 'plan.startFirst',
-        message: `The update of ${name} cannot finish: with start-first the new task needs room beside the old one, but ${reasons(refused)}.`,
+        message: `The update of ${name} cannot finish: with start-first, the old and new tasks must run at the same time, but ${reasons(refused)}.`,
         hint: 'Set update_config.order to stop-first.',
         item: name,
         place: null,
@@ -76,7 +76,7 @@ export function findStartFirst(
   })
 }
 
-/** Each kind of reason once, by its first node. */
+/** Lists each kind of reason once, using the first affected node as the example. */
 function reasons(refused: readonly Refused[]): string {
   const kinds = Map.groupBy(refused, ({ obstacle }) => obstacle)
   return listed(
@@ -89,5 +89,5 @@ function reasons(refused: readonly Refused[]): string {
 
 const hintOf = (refused: readonly Refused[]): string =>
   refused.some(({ obstacle }) => obstacle === 'constraints')
-    ? 'Label a node so that it fits, or change the constraint. Its tasks wait until then.'
-    : 'Its tasks wait until a node fits.'
+    ? 'Add a matching label to a node, or change the constraint. The tasks stay pending until then.'
+    : 'The tasks stay pending until a node is eligible.'

@@ -1,17 +1,17 @@
-// Published ports that are taken: by other services, or twice within the file. As swarmkit refuses them: a port of the
-// routing mesh is taken for all, one on the nodes themselves only against the mesh.
+// Finds port conflicts with other services or within a stack file. As in SwarmKit, an ingress port conflicts
+// with any other use of that port, and a host-mode port conflicts only with ingress ports.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { at, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
 
 export interface PublishedPort {
   readonly service: string
-  /** As in `80/tcp`. */
+  /** For example, `80/tcp`. */
   readonly port: string
   readonly host: boolean
 }
 
-/** The engine reads both in any letters, as in `TCP`. */
+/** Docker treats the protocol and publish mode as case-insensitive. */
 const protocolOf = (port: unknown): string => textOf(at(port, 'Protocol')).toLowerCase() || 'tcp'
 const isHost = (port: unknown): boolean => textOf(at(port, 'PublishMode')).toLowerCase() === 'host'
 
@@ -24,8 +24,8 @@ export function publishedPorts(service: string, spec: Json): PublishedPort[] {
 }
 
 /**
- * Ports of the routing mesh for which the spec names none outside: those that the engine gave them, mostly 30000 and up, stay
- * theirs, unless the number of ports changes (reconcilePortConfigs of swarmkit).
+ * Ingress ports that Docker assigned (usually 30000 and up) because the spec has no published port. The
+ * service keeps them unless its number of ports changes; see SwarmKit's reconcilePortConfigs.
  */
 export function chosenPorts(
   service: string,
@@ -34,7 +34,7 @@ export function chosenPorts(
 ): PublishedPort[] {
   const ports = listOf(at(spec, 'EndpointSpec', 'Ports'))
   if (ports.length !== endpointPorts.length) return []
-  // The same port inside may be published twice, once under a port that the spec names.
+  // A target port can be published twice: once on an explicit port and once on an assigned port.
   const named = new Set(publishedPorts(service, spec).map(({ port }) => port))
   return ports.flatMap((each) => {
     if (numberOf(at(each, 'PublishedPort')) !== 0 || isHost(each)) return []
@@ -50,7 +50,7 @@ export function chosenPorts(
   })
 }
 
-/** @param wanted of the file @param others of services that stay beside it */
+/** `wanted` are the ports in the stack file. `others` are the ports of all other services that remain. */
 export function findPorts(wanted: readonly PublishedPort[], others: readonly PublishedPort[]): PlanFinding[] {
   const findings: PlanFinding[] = []
   for (const [index, mine] of wanted.entries()) {
@@ -61,8 +61,8 @@ export function findPorts(wanted: readonly PublishedPort[], others: readonly Pub
     findings.push({
       severity: 'error',
       code: 'plan.portTaken',
-      message: `Port ${mine.port} of ${mine.service} is taken already by ${by}${taken.host ? ' on its nodes' : ''}.`,
-      hint: 'Publish another port, or take it from the other service first.',
+      message: `Port ${mine.port} of ${mine.service} is already used by ${by}${taken.host ? ' on its nodes' : ''}.`,
+      hint: 'Publish a different port, or remove it from the other service first.',
       item: mine.service,
       place: null,
     })
@@ -70,6 +70,5 @@ export function findPorts(wanted: readonly PublishedPort[], others: readonly Pub
   return findings
 }
 
-/** Whether one is in the way of the other. */
 export const clash = (a: PublishedPort, b: PublishedPort): boolean =>
   a.port === b.port && !(a.host && b.host) && (a.service !== b.service || a.host === b.host)

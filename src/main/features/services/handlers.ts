@@ -1,4 +1,4 @@
-// Services and their tasks: one is read afresh each time, the list and what is watched come from the live picture.
+// A single service is read from Docker on each request. Lists and watches use the live cluster state.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { getService, inspectService, servicesByName } from '../../core/state/read/services.ts'
 import { withoutSharePasswords } from '../../core/state/withoutSharePasswords.ts'

@@ -1,4 +1,3 @@
-// Update a service to another image.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
@@ -24,35 +23,37 @@ import { unattended } from './unattended.ts'
 
 export type ImageAction = ActionOf<'service.image'>
 
-/** The engine itself waits far longer for a registry that is silent. */
+/** Docker itself waits much longer for an unresponsive registry. */
 const LOOKUP_TIMEOUT_MS = 45_000
 
 export interface ChosenImage {
   readonly resolved: ResolvedImage
   /** Errors: `image.unresolved` if the update would stop tasks for an image that the nodes cannot pull. */
   readonly check: (before: RawSpec) => void
-  /** The spec with this image, its digest and platforms. */
+  /** Returns the spec with this image, its digest and its platforms. */
   readonly into: (spec: RawSpec) => RawSpec
-  /** To send along; undefined: the service keeps the one it has. */
+  /** The credentials to send. If undefined, the service keeps its current credentials. */
   readonly login: string | undefined
   readonly warningsOn: (before: RawService) => string[]
 }
 
-/** Looks an image up for a service that is there. */
+/** Resolves an image for an update of an existing service. */
 export async function chosenImage(
   engine: Engine,
-  { image: asked, withRegistryAuth }: Pick<ImageAction, 'image' | 'withRegistryAuth'>,
+  { image: reference, withRegistryAuth }: Pick<ImageAction, 'image' | 'withRegistryAuth'>,
   logins: RegistryLogins,
   signal: AbortSignal,
 ): Promise<ChosenImage> {
-  // Known here, it helps to look the image up; it goes along only where that is asked for.
-  const known = await logins(asked)
+  // Stored credentials are always used for the image lookup, but are sent to the swarm only on request.
+  const known = await logins(reference)
   const limit = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
-  const resolved = await resolveImage(engine, asked, known ?? undefined, limit).catch((error: unknown) => {
-    if (signal.aborted || !limit.aborted) throw error
-    const reason = `The registry did not respond within ${LOOKUP_TIMEOUT_MS / 1000} s.`
-    return unresolved(familiarImage(asked), 'unreachable', reason)
-  })
+  const resolved = await resolveImage(engine, reference, known ?? undefined, limit).catch(
+    (error: unknown) => {
+      if (signal.aborted || !limit.aborted) throw error
+      const reason = `The registry did not respond within ${LOOKUP_TIMEOUT_MS / 1000} s.`
+      return unresolved(familiarImage(reference), 'unreachable', reason)
+    },
+  )
   return {
     resolved,
     check: (before) => refuseUnpullable(before, resolved),
@@ -61,9 +62,9 @@ export async function chosenImage(
     warningsOn: (before) => [
       ...(withRegistryAuth && known === null
         ? [
-            ownLoginOf(before, asked) === null
-              ? 'This machine has no login for that registry; the nodes pull without one.'
-              : 'This machine has no login for that registry; the service keeps the one it has.',
+            ownLoginOf(before, reference) === null
+              ? 'This computer has no credentials for that registry; the nodes pull anonymously.'
+              : 'This computer has no credentials for that registry; the service keeps its current credentials.',
           ]
         : []),
       ...(resolved.warning === null ? [] : [resolved.warning]),
@@ -91,7 +92,6 @@ function refuseUnpullable(before: RawSpec, { image, failure }: ResolvedImage): v
   )
 }
 
-/** The spec with another image; everything else as it was. */
 export function withImage(spec: RawSpec, { image, platforms }: ResolvedImage): RawSpec {
   const { TaskTemplate: template } = spec
   return {
@@ -104,7 +104,7 @@ export function withImage(spec: RawSpec, { image, platforms }: ResolvedImage): R
   }
 }
 
-/** Errors: `engine.conflict` where the image is another than `from` by now. */
+/** Errors: `engine.conflict` if the current image no longer matches `from`. */
 export function imagePreview(action: ImageAction, scene: ServiceScene): PreviewBody {
   const { name } = scene.service
   const now = imageOf(scene.raw.Spec)
@@ -118,24 +118,24 @@ export function imagePreview(action: ImageAction, scene: ServiceScene): PreviewB
     consequences: [
       consequence(
         'idle',
-        `Now it runs ${withoutDigest(now)}.`,
-        'The tag is looked up once, so that every node runs the same image.',
+        `It currently runs ${withoutDigest(now)}.`,
+        'The tag is resolved once, so every node runs the same image.',
       ),
       ...describeRestart(action, scene, isSameTag),
       ...(action.withRegistryAuth
         ? [
             consequence(
               'idle',
-              'This machine’s registry login is sent along.',
-              'The nodes use it to pull the image.',
+              'This computer’s registry credentials are sent to the swarm.',
+              'The nodes use them to pull the image.',
             ),
           ]
         : ownLoginOf(scene.raw, action.image) === null
           ? [
               consequence(
                 'idle',
-                `The nodes pull from ${parseImage(action.image).registry} without a login.`,
-                `One that the service has is for ${parseImage(now).registry} and does not go there.`,
+                `The nodes pull from ${parseImage(action.image).registry} without credentials.`,
+                `Any credentials that the service has are for ${parseImage(now).registry} and are not sent to other registries.`,
               ),
             ]
           : []),
@@ -143,7 +143,7 @@ export function imagePreview(action: ImageAction, scene: ServiceScene): PreviewB
     confirm: `Update ${name}`,
     destructive: false,
     typedName: null,
-    note: 'Can be undone with Roll back.',
+    note: 'To undo, roll back the service.',
     unattended: unattended(scene),
   }
 }
@@ -174,15 +174,15 @@ function describeRestart(action: ImageAction, scene: ServiceScene, isSameTag: bo
   ]
 }
 
-/** A manual update that names an image is always sent, as by the Docker CLI. So are new credentials. */
+/** As in the Docker CLI, a manual update with an explicit image or new credentials is always sent. */
 const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
   newest !== undefined && !withRegistryAuth
 
-/** Errors: `engine.conflict` where the image is another than `from`. */
+/** Errors: `engine.conflict` if the current image does not match `from`. */
 function reimaged(spec: RawSpec, { image: asked, from }: ImageAction): RawSpec {
   const now = imageOf(spec)
   if (from !== undefined && from !== now) throw movedMeanwhile(`The image of ${spec.Name}`, from, now)
-  // As a stack's file has it: the digest is looked up with each deploy.
+  // Use the image as a stack file would list it. The digest is resolved on each deploy.
   return withImage(spec, { image: asked, platforms: null, warning: null })
 }
 
@@ -198,12 +198,12 @@ export const image = defineAction<'service.image'>({
     )
   },
   /**
-   * Changes ContainerSpec.Image, and Placement.Platforms as the docker CLI does. The login that the service has is kept for
-   * images of its registry, unless this machine's is asked for and there is one.
+   * Changes ContainerSpec.Image and, like the Docker CLI, Placement.Platforms. The service keeps its credentials
+   * for the same registry, unless `withRegistryAuth` is set and this computer has credentials.
    */
   run: async (requested, asked) => {
     const { engine, tools, signal } = asked
-    // A service that is not there should say so before a registry is asked.
+    // Fail early if the service does not exist, before contacting a registry.
     const service = await readService(engine, requested.service, signal)
     if (tools.caller.ruleId !== undefined) return runAsRule(requested, service, asked)
     const action = await withTargetImage(requested, service.Spec, asked)
@@ -261,7 +261,7 @@ const unchanged = (action: ImageAction, { ID: id, Spec: spec }: RawService, deta
   commands: [],
 })
 
-/** Replaces `newest` with the image that it stands for now, and drops a rule's memory. */
+/** Resolves `newest` to a specific image, and drops the rule's state (`except` and `lastImage`). */
 async function withTargetImage(
   requested: ImageAction,
   spec: RawSpec,
@@ -284,7 +284,7 @@ async function withTargetImage(
 function imageBefore(before: RawSpec, after: RawSpec, { stackFile }: ImageAction): ImageAction | null {
   const [was, is] = [imageOf(before), imageOf(after)]
   if (was === is || was === '') return null
-  // The service may have lost its login for the registry before by then.
+  // By the time of the undo, the service may no longer have credentials for the previous registry.
   const withRegistryAuth = parseImage(was).registry !== parseImage(is).registry
   return { kind: 'service.image', service: before.Name, image: was, from: is, withRegistryAuth, stackFile }
 }

@@ -27,8 +27,8 @@ const matches = (entry: string, image: string): boolean =>
   digestOf(entry) === null ? tagOf(entry) === tagOf(image) : digestOf(entry) === digestOf(image)
 
 /**
- * Records what others did to the service since the last run.
- * @returns the action with the updated memory
+ * Records image changes made outside the rule since its last run.
+ * @returns the action with the updated `except` list
  * @throws AppError `engine.conflict` if the rule names a tag and would revert a release
  */
 export function observeService(action: ImageAction, service: RawService, rule?: ImageRule): ImageAction {
@@ -88,7 +88,7 @@ export async function findReasonToSkip(
       `${name} was not updated, because ${withoutDigest(image)} could not be looked up: ${failure.reason}`,
       failure.kind === 'refused'
         ? {
-            hint: 'Save credentials for the registry in Settings ▸ Registries. Docker does not reveal those of a service.',
+            hint: 'Save credentials for the registry in Settings ▸ Registries. Docker does not reveal a service’s credentials.',
           }
         : {},
     )

@@ -1,4 +1,3 @@
-// What the user is told before each action, computed from small pictures of a swarm.
 import { expect, test } from 'vitest'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -63,7 +62,7 @@ function scale(replicas: number, of = scene(), from?: number) {
 const texts = ({ consequences }: { consequences: ReadonlyArray<{ text: string }> }) =>
   consequences.map(({ text }) => text)
 
-test('scaling down says how many stop, where they are now, and that it can be taken back', () => {
+test('scaling down shows how many tasks stop, where they run and how to undo it', () => {
   const seen = scale(1)
   expect(seen).toMatchObject({
     title: 'Scale web from 3 to 1?',
@@ -71,22 +70,22 @@ test('scaling down says how many stop, where they are now, and that it can be ta
     typedName: null,
     note: 'Can be undone by scaling back to 3.',
   })
-  expect(texts(seen)).toEqual(['2 tasks of 3 stop.', '1 task goes on.'])
+  expect(texts(seen)).toEqual(['Stops 2 of 3 tasks.', '1 task keeps running.'])
   expect(seen.consequences[0]?.detail).toContain('web.1 on node1, web.2 on node2 and web.3 on node1')
 })
 
-test('scaling to zero says that it serves nothing, and on which ports', () => {
+test('scaling to zero warns that the service and its ports become unavailable', () => {
   const ports = [{ published: 8080, target: 80, protocol: 'tcp', mode: 'ingress' }] as const
   const seen = scale(0, scene({ service: service('web', { ports: [...ports] }) }))
   expect(seen.consequences[0]).toMatchObject({
     tone: 'bad',
-    text: 'It serves nothing any more.',
-    detail: 'Nobody answers on 8080/tcp.',
+    text: 'The service becomes unavailable.',
+    detail: 'It stops responding on 8080/tcp.',
   })
   expect(texts(seen)[1]).toBe('All 3 tasks stop.')
 })
 
-test('scaling up names the nodes that fit and what is reserved', () => {
+test('scaling up lists the eligible nodes and the reserved resources', () => {
   const limited = spec(
     {},
     {
@@ -98,33 +97,35 @@ test('scaling up names the nodes that fit and what is reserved', () => {
   expect(seen.destructive).toBe(false)
   expect(texts(seen)).toEqual([
     '2 more tasks start.',
-    'They fit: 1 of 2 nodes has room (node.hostname==node2).',
+    'They fit: 1 of 2 nodes has capacity (node.hostname==node2).',
   ])
   expect(seen.consequences[0]?.detail).toBe('Together they reserve 1 core and 128 MiB more.')
 })
 
-test('scaling up says how many tasks the free capacity holds', () => {
+test('scaling up shows how many tasks fit in the free capacity', () => {
   const half = spec({}, { Resources: { Reservations: { MemoryBytes: 512 * 1024 ** 2 } } })
   const small = byId([node('node1', { memoryBytes: 1024 ** 3 }), node('node2', { memoryBytes: 1024 ** 3 })])
   const seen = scale(9, scene({ spec: half, nodes: small }))
-  expect(seen.consequences[1]).toMatchObject({ tone: 'warn', text: '2 tasks will find no node.' })
-  expect(seen.consequences[1]?.detail).toMatch(/^There is room for 4\. node1 has 0 B of memory free/)
+  expect(seen.consequences[1]).toMatchObject({ tone: 'warn', text: '2 tasks cannot be scheduled.' })
+  expect(seen.consequences[1]?.detail).toMatch(/^There is capacity for 4\. node1 has 0 B of memory free/)
 })
 
-test('scaling up beyond what fits says so: no node, a host-mode port, a limit a node', () => {
+test('scaling up warns about unavailable nodes, host-mode ports and per-node limits', () => {
   const nowhere = scene({
     nodes: byId([node('node1', { availability: 'drain' }), node('node2', { state: 'down' })]),
   })
-  expect(texts(scale(4, nowhere))[1]).toBe('No node can take them now.')
+  expect(texts(scale(4, nowhere))[1]).toBe('No node can run the new tasks right now.')
   const ports: Service['ports'] = [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }]
-  expect(texts(scale(4, scene({ service: service('web', { ports }) })))[1]).toBe('1 task will find no node.')
+  expect(texts(scale(4, scene({ service: service('web', { ports }) })))[1]).toBe(
+    '1 task cannot be scheduled.',
+  )
   expect(texts(scale(5, scene({ spec: spec({}, { Placement: { MaxReplicas: 2 } }) })))[1]).toBe(
-    '1 task will find no node.',
+    '1 task cannot be scheduled.',
   )
 })
 
-test('scaling to the same number changes nothing, an old number and a global service are refused', () => {
-  expect(scale(3)).toMatchObject({ title: 'web runs 3 already', note: null })
+test('scaling to the same count is a no-op; a stale count and a global service are rejected', () => {
+  expect(scale(3)).toMatchObject({ title: 'web is already scaled to 3', note: null })
   expect(() => scale(5, scene(), 2)).toThrow(
     expect.objectContaining({ code: 'engine.conflict', details: { was: 2, now: 3 } }),
   )
@@ -133,18 +134,18 @@ test('scaling to the same number changes nothing, an old number and a global ser
   )
 })
 
-test('an update says how many restart, at what pace, roughly how long, and what a failure does', () => {
+test('an update shows the restart count, pace, estimated duration and failure action', () => {
   const wish = parsed({ kind: 'service.image', service: 'web', image: 'web:2' })
   if (wish.kind !== 'service.image') throw new Error('not an image')
   const slow = spec({
     UpdateConfig: { Parallelism: 1, Delay: 60e9, FailureAction: 'rollback', Order: 'start-first' },
   })
   const seen = imagePreview(wish, scene({ spec: slow }))
-  expect(seen).toMatchObject({ title: 'Update web to web:2?', note: 'Can be undone with Roll back.' })
+  expect(seen).toMatchObject({ title: 'Update web to web:2?', note: 'To undo, roll back the service.' })
   expect(texts(seen)).toEqual([
-    'Now it runs web:1.',
+    'It currently runs web:1.',
     '3 tasks restart, one at a time; about 2 min.',
-    'If new tasks fail, the engine rolls back by itself.',
+    'If new tasks fail, Docker rolls back automatically.',
   ])
   expect(seen.consequences[1]?.detail).toMatch(/starts before the old one stops/)
 })
@@ -159,26 +160,26 @@ test('an update to the same tag does not promise a restart', () => {
   expect(tones(imagePreview(action, scene()))).toContain('busy')
 })
 
-test('an image of another registry is pulled without the login for the one before, which is said', () => {
+test('notes that an image from a different registry is pulled without credentials', () => {
   const wish = parsed({ kind: 'service.image', service: 'web', image: 'ghcr.io/shop/web:2' })
   if (wish.kind !== 'service.image') throw new Error('not an image')
-  expect(texts(imagePreview(wish, scene()))).toContain('The nodes pull from ghcr.io without a login.')
+  expect(texts(imagePreview(wish, scene()))).toContain('The nodes pull from ghcr.io without credentials.')
   expect(texts(imagePreview({ ...wish, withRegistryAuth: true }, scene())).join()).not.toMatch(
-    /without a login/,
+    /without credentials/,
   )
 })
 
-test('where all stop at once, it says that nothing serves in between', () => {
+test('warns about downtime if all tasks stop at once', () => {
   const all = spec({ UpdateConfig: { Parallelism: 0, FailureAction: 'continue' } })
   expect(texts(restartPreview(scene({ spec: all })))).toEqual([
     '3 tasks restart, all at once; about 10 s.',
-    'It serves nothing in between.',
-    'If new tasks fail, the update goes on all the same.',
+    'The service is unavailable during the update.',
+    'If new tasks fail, the update continues anyway.',
   ])
-  expect(texts(restartPreview(scene({ tasks: [] })))).toEqual(['No task runs, so none restarts.'])
+  expect(texts(restartPreview(scene({ tasks: [] })))).toEqual(['No tasks are running, so nothing restarts.'])
 })
 
-test('a rollback shows each value now and after, but none that may be secret', () => {
+test('a rollback shows current and resulting values, and masks possible secrets', () => {
   const previous = spec(
     { Mode: { Replicated: { Replicas: 2 } } },
     { ContainerSpec: { Image: 'web:0', Env: ['TOKEN=hunter1', 'GONE=1'] } },
@@ -202,16 +203,16 @@ test('a rollback shows each value now and after, but none that may be secret', (
   )
 })
 
-test('a rollback to a version that was stopped warns that nothing runs then', () => {
+test('warns about a rollback to a version with 0 replicas', () => {
   const stopped = spec({ Mode: { Replicated: { Replicas: 0 } } })
   const seen = rollbackPreview(scene({ previous: stopped }))
   expect(seen).toMatchObject({
     destructive: true,
-    consequences: [{ tone: 'bad', text: 'It serves nothing any more.' }],
+    consequences: [{ tone: 'bad', text: 'The service becomes unavailable.' }],
   })
 })
 
-test('a removal asks for the name and says what goes and what stays', () => {
+test('a removal requires typing the name, and lists what is removed and what is kept', () => {
   const mounts = [{ Type: 'volume', Source: 'db-data', Target: '/data' }]
   const own = service('web', {
     stack: 'shop',
@@ -224,13 +225,13 @@ test('a removal asks for the name and says what goes and what stays', () => {
   expect(texts(seen)).toEqual([
     '3 tasks stop.',
     'Port 80/tcp closes.',
-    'Its earlier version goes too.',
+    'Its previous version is also removed.',
     'It belongs to stack shop.',
-    'Its volume db-data stays, with the data.',
+    'Its volume db-data is kept, including the data.',
   ])
 })
 
-test('creating warns of a taken name and port, a missing network and no room', () => {
+test('creating warns about name and port conflicts, a missing network and insufficient capacity', () => {
   const known = {
     nodes: byId([node('node1'), node('node2')]),
     services: byId([
@@ -247,15 +248,15 @@ test('creating warns of a taken name and port, a missing network and no room', (
     maxPerNode: 2,
   })
   expect(texts(createPreview(draft, known))).toEqual([
-    'There is a service named web already.',
+    'A service named web already exists.',
     '5 tasks start.',
-    'Only 4 of 5 find a node.',
-    'Port 80/tcp is published by web already.',
+    'Only 4 of 5 tasks can be scheduled.',
+    'Port 80/tcp is already published by web.',
     'There is no network back in the swarm.',
     'Image nginx:latest.',
   ])
   const lacking = { ...known, strains: [{ kind: 'noMesh', id: 'id-node2', amount: 0, left: 0 }] as const }
-  expect(texts(createPreview(draft, lacking))).toContain('Port 80 will not answer on node2.')
+  expect(texts(createPreview(draft, lacking))).toContain('Port 80 will be unreachable on node2.')
 })
 
 function nodeScene(more: Partial<NodeScene> = {}): NodeScene {
@@ -276,7 +277,7 @@ function nodeScene(more: Partial<NodeScene> = {}): NodeScene {
 }
 const set = (availability: 'active' | 'pause', of = nodeScene()) => availabilityPreview({ availability }, of)
 
-test('pausing keeps what runs, activating moves nothing back', () => {
+test('pausing a node keeps its tasks, and activating it does not move tasks back', () => {
   expect(texts(set('pause', nodeScene({ tasks: [task('web.1', 'node3')] })))).toEqual([
     'node3 takes no new tasks.',
     'Its 1 task goes on.',
@@ -289,7 +290,7 @@ test('pausing keeps what runs, activating moves nothing back', () => {
   ])
 })
 
-test('labels say which services come, leave or stay away', () => {
+test('a node label change lists the services whose placement is affected', () => {
   const rule = ['node.labels.disk==ssd']
   const services = byId([
     service('db', { constraints: rule }),
@@ -318,7 +319,7 @@ test('labels say which services come, leave or stay away', () => {
   expect(texts(labelsPreview(own.labels, { node: own, tasks: [], services }))).toEqual(['Nothing changes.'])
 })
 
-test('constraints are judged as swarmkit judges them', () => {
+test('evaluates constraints the same way as SwarmKit', () => {
   const own = node('node1', { role: 'manager', labels: { Zone: 'West' }, engineLabels: { gpu: 'yes' } })
   const all = [
     'node.role == manager',
@@ -337,7 +338,7 @@ test('constraints are judged as swarmkit judges them', () => {
   ).toEqual([own])
 })
 
-test('an update that starts new tasks first says so where the old ones hold what they need', () => {
+test('a start-first update warns if the old tasks hold resources that the new tasks need', () => {
   const own = service('web', { ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }] })
   const tasks = [task('web.1', 'node1'), task('web.2', 'node2')].map((each) => ({
     ...each,
@@ -346,12 +347,12 @@ test('an update that starts new tasks first says so where the old ones hold what
   const order = spec({ UpdateConfig: { Parallelism: 1, Order: 'start-first' } })
   const seen = (running: typeof tasks) =>
     texts(restartPreview(scene({ service: own, spec: order, tasks: running, clusterTasks: running })))
-  const fault = 'It cannot finish: no node has room for a new task beside the old one.'
+  const fault = 'The update cannot finish: no node can run a new task while the old one is running.'
   expect(seen(tasks)).toContain(fault)
   expect(seen(tasks.slice(0, 1))).not.toContain(fault)
 })
 
-test('an edit tells what restarts: nothing for labels and replicas, and only what no longer fits for placement', () => {
+test('label and replica edits restart nothing, and placement edits move only tasks on ineligible nodes', () => {
   const edit = (changes: readonly unknown[], of = scene()) => {
     const wish = action.parse({ kind: 'service.edit', service: 'web', changes })
     if (wish.kind !== 'service.edit') throw new Error('not an edit')
@@ -360,7 +361,7 @@ test('an edit tells what restarts: nothing for labels and replicas, and only wha
   const label = { field: 'labels', name: 'team', to: 'blue' }
   const quiet = edit([label, { field: 'replicas', to: 4 }])
   expect(quiet.settings).toMatchObject({
-    headline: 'No task restarts',
+    headline: 'No tasks restart',
     detail: expect.stringContaining('2 fields change.'),
   })
   expect(texts(quiet)).toContain('1 more task starts.')
@@ -371,7 +372,7 @@ test('an edit tells what restarts: nothing for labels and replicas, and only wha
   expect(placed.settings?.headline).toBe('1 field changes; 1 task moves')
 })
 
-test('a change of a service says whether the next deploy of its stack takes it back', () => {
+test('a service change shows whether the next stack deploy would revert it', () => {
   const preview = scalePreview({ kind: 'service.scale', service: 'web', replicas: 4 }, scene())
   const file = { path: 'shop.yml', now: 'replicas: 3', after: 'replicas: 4' }
   const kept = withFileChange(preview, { stackFile: true }, 'shop', file)

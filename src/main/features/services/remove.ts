@@ -1,4 +1,3 @@
-// Remove a service.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
@@ -14,7 +13,7 @@ import { previewOn } from './scene.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 
-/** DELETE /services/{id}. Its tasks stop after that. Errors: `engine.notFound`. */
+/** DELETE /services/{id}. The tasks stop asynchronously. Errors: `engine.notFound`. */
 export async function removeService(
   engine: Engine,
   action: RemoveAction,
@@ -48,10 +47,10 @@ export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'command
   )
   return {
     title: `Remove ${service.name}?`,
-    intro: 'The service and its settings go for good.',
+    intro: 'The service and its settings are permanently removed.',
     consequences: [
       live.length === 0
-        ? consequence('idle', 'No task runs.')
+        ? consequence('idle', 'No tasks are running.')
         : consequence(
             'bad',
             `${counted(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
@@ -63,17 +62,17 @@ export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'command
             consequence(
               'bad',
               `${ports.length === 1 ? 'Port' : 'Ports'} ${listed(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
-              'Nobody answers there any more.',
+              'Clients can no longer connect.',
             ),
           ]),
-      consequence('bad', 'Its earlier version goes too.', 'There is no roll back after that.'),
+      consequence('bad', 'Its previous version is also removed.', 'You cannot roll back afterward.'),
       ...(database === null
         ? []
         : [
             consequence(
               'warn',
               `It is the database of ${database.app}.`,
-              'Remove… on its Database tab also detaches the app, and lets you add it again with its data.',
+              'Use Remove… on its Database tab instead to also detach the app. You can then add it again later with its data.',
             ),
           ]),
       ...(service.stack === null
@@ -82,15 +81,15 @@ export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'command
             consequence(
               'warn',
               `It belongs to stack ${service.stack}.`,
-              'The next deploy of that stack creates it again if its file still names it.',
+              'The next deploy of that stack recreates the service if it is still in the stack file.',
             ),
           ]),
       volumes.length === 0
-        ? consequence('ok', 'Networks, secrets and configs stay.')
+        ? consequence('ok', 'Networks, secrets and configs are kept.')
         : consequence(
             'ok',
-            `Its ${volumes.length === 1 ? 'volume' : 'volumes'} ${listed(volumes)} ${volumes.length === 1 ? 'stays' : 'stay'}, with the data.`,
-            'Networks, secrets and configs stay too.',
+            `Its ${volumes.length === 1 ? 'volume' : 'volumes'} ${listed(volumes)} ${volumes.length === 1 ? 'is' : 'are'} kept, including the data.`,
+            'Networks, secrets and configs are also kept.',
           ),
     ],
     confirm: `Remove ${service.name}`,

@@ -1,4 +1,4 @@
-// What replacing a service's tasks would do, one batch after the other.
+// Describes the effects of a rolling update for previews.
 import { isJob } from '../../../shared/model/service.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
@@ -7,14 +7,13 @@ import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 import { liveTasks, portsInWords, type ServiceScene } from './scene.ts'
 import type { ChangePolicy } from './specFacts.ts'
 
-/** How the tasks are replaced, one batch after the other. */
 export function replacement(scene: ServiceScene, policy: ChangePolicy): Consequence[] {
   const { service, tasks } = scene
   const count = liveTasks(tasks).length
   if (isJob(service)) {
     return [consequence('busy', 'The job runs again from the start.')]
   }
-  if (count === 0) return [consequence('idle', 'No task runs, so none restarts.')]
+  if (count === 0) return [consequence('idle', 'No tasks are running, so nothing restarts.')]
   const startFirst = policy.order === 'start-first'
   return [
     consequence(
@@ -22,20 +21,22 @@ export function replacement(scene: ServiceScene, policy: ChangePolicy): Conseque
       `${counted(count, 'task')} ${count === 1 ? 'restarts' : 'restart'}${pace(count, policy)}.`,
       order(),
     ),
-    ...(leavesGap(count, policy) ? [consequence('warn', 'It serves nothing in between.', gapDetail())] : []),
+    ...(leavesGap(count, policy)
+      ? [consequence('warn', 'The service is unavailable during the update.', gapDetail())]
+      : []),
     ...(startFirst ? noRoom(scene) : []),
     onFailure(policy),
   ]
 
   function order(): string {
     return startFirst
-      ? 'Each new task starts before the old one stops, so there must be room for both.'
+      ? 'Each new task starts before the old one stops, so there must be capacity for both.'
       : 'Each old task stops before the new one starts.'
   }
   function gapDetail(): string {
     const ports = portsInWords(service.ports)
     const where = ports.length === 0 ? '' : ` on ${listed(ports)}`
-    return `Every old task stops before the first new one runs; nobody answers${where} until then.`
+    return `All old tasks stop before the first new task starts. The service does not respond${where} until then.`
   }
 }
 
@@ -45,13 +46,13 @@ function noRoom({ service, clusterTasks, services, nodes }: ServiceScene): Conse
   return [
     consequence(
       'bad',
-      `It cannot finish: no node has room for a new task beside the old one.`,
+      `The update cannot finish: no node can run a new task while the old one is running.`,
       `${listed(refused.map(({ why }) => why))}. Set the update order to stop-first (docker service update --update-order stop-first ${service.name}).`,
     ),
   ]
 }
 
-/** As in `, one at a time; about 40 s`. */
+/** For example, `, one at a time; about 40 s`. */
 export function pace(count: number, policy: ChangePolicy): string {
   const step = stepOf(count, policy)
   const batches =
@@ -59,7 +60,7 @@ export function pace(count: number, policy: ChangePolicy): string {
   return `${batches}; ${roughly(Math.ceil(count / step), policy)}`
 }
 
-/** Whether nothing runs between the old tasks and the new. */
+/** True if all old tasks stop before any new task starts. */
 export const leavesGap = (count: number, policy: ChangePolicy): boolean =>
   policy.order !== 'start-first' && stepOf(count, policy) === count
 
@@ -72,22 +73,22 @@ function onFailure({ onFailure: action }: ChangePolicy): Consequence {
       return consequence(
         'ok',
         'If new tasks fail, the update pauses.',
-        'The tasks not yet replaced go on; you decide.',
+        'Tasks that have not been replaced keep running until you resume or roll back.',
       )
     case 'rollback':
-      return consequence('ok', 'If new tasks fail, the engine rolls back by itself.')
+      return consequence('ok', 'If new tasks fail, Docker rolls back automatically.')
     case 'continue':
       return consequence(
         'warn',
-        'If new tasks fail, the update goes on all the same.',
-        'Its failure action is continue.',
+        'If new tasks fail, the update continues anyway.',
+        'The service’s failure action is set to continue.',
       )
     default:
       throw new AppError('internal', 'Unknown failure action.')
   }
 }
 
-/** A task takes some seconds to stop and start; what is known exactly are the pauses and the watching. */
+/** An estimate of the time to stop and start a task. Only the delay and monitor periods are known exactly. */
 const secondsPerStep = 8
 
 function roughly(steps: number, { delayNs, monitorNs }: ChangePolicy): string {

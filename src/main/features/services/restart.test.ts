@@ -38,7 +38,7 @@ test.each([
 })
 
 test.each([0, 1])(
-  'with %i running tasks, a backup or upgrade stops and reruns it only if it runs',
+  'with %i running tasks, a backup or upgrade stops and reruns a job only if it is running',
   (running) => {
     const job = sampleService({ restart: 'none', labels: schedule, running })
     const stopped = clientsToStop({ name: 'db', service: sampleService({ ports: [] }) }, [job])
@@ -46,7 +46,7 @@ test.each([0, 1])(
   },
 )
 
-test('a server without restarts is not taken for a job', async () => {
+test('a server with restart condition none is not treated as a job', async () => {
   expect((await run(replicas(2), 'none')).follow.kind).toBe('serviceConverges')
   expect(sent()).not.toHaveProperty('UpdateConfig')
 })

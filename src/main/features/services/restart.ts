@@ -1,4 +1,4 @@
-// Restart: every task is replaced though nothing else changes. A job, or a service that is used as a job, runs once.
+// A restart replaces every task without changing any settings. A job, or a service used as a job, runs once.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import {
@@ -70,7 +70,8 @@ export function specForRestart(raw: RawService): RawSpec {
     ...spec,
     Labels: { ...service.labels, [RUN_ONCE_LABEL]: 'true' },
     Mode: replicas === null ? mode : { ...mode, Replicated: { Replicas: replicas } },
-    // Docker takes a task that exits early for a failed update. It would skip the other tasks, or roll back and run again.
+    // Docker treats a task that exits early as a failed update. It would skip the other tasks, or roll back and
+    // run again.
     UpdateConfig: { ...update, Parallelism: 0, FailureAction: 'continue' },
   }
 }
@@ -170,7 +171,7 @@ export function restartPreview(scene: ServiceScene): PreviewBody {
   const { name } = scene.service
   return {
     title: `Restart ${name}?`,
-    intro: 'Every task is replaced by a new one of the same image and settings.',
+    intro: 'Every task is replaced by a new one with the same image and settings.',
     consequences: replacement(scene, specFacts(scene.raw.Spec).update),
     confirm: `Restart ${name}`,
     destructive: false,

@@ -1,4 +1,3 @@
-// Roll back: the spec before the last update, as the engine kept it.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -21,13 +20,13 @@ import { readService, replicasOf, type RawSpec } from '../../core/state/read/raw
 
 export type RollbackAction = ActionOf<'service.rollback'>
 
-/** POST …/update?rollback=previous. Errors: `input.invalid` at `service` where the engine keeps no earlier spec. */
+/** POST …/update?rollback=previous. Errors: `input.invalid` on `service` if Docker has no previous spec. */
 export async function rollbackService(
   engine: Engine,
   action: RollbackAction,
   signal: AbortSignal,
 ): Promise<Accepted> {
-  // Managers crash where an update takes the Placement away (changeService.ts), and the engine's own rollback would.
+  // Docker's own rollback could remove Placement, which crashes managers (see changeService.ts).
   const { Spec: now, PreviousSpec: earlier } = await readService(engine, action.service, signal)
   const isSafe = !earlier || !losesPlacement(now, earlier)
   const { before, warnings } = await changeService(
@@ -35,7 +34,7 @@ export async function rollbackService(
     action.service,
     {
       ...(isSafe ? { query: { rollback: 'previous' } } : {}),
-      // The engine takes its own copy of the earlier spec; the body is what it is now, as the docker CLI sends it.
+      // Docker uses its stored previous spec. Like the Docker CLI, send the current spec as the body.
       apply: ({ Spec: spec, PreviousSpec: previous }) => {
         if (!previous) throw noEarlierSpec(spec.Name)
         refuseRollback(spec, previous)
@@ -55,9 +54,9 @@ export async function rollbackService(
 }
 
 export const noEarlierSpec = (name: string): AppError =>
-  new AppError('input.invalid', `${name} has no earlier version to roll back to.`, {
+  new AppError('input.invalid', `${name} has no previous version to roll back to.`, {
     field: 'service',
-    hint: 'The engine keeps one only after an update.',
+    hint: 'Docker keeps a previous version only after an update.',
   })
 
 const earlierSpec = z
@@ -73,7 +72,7 @@ const earlierSpec = z
   })
   .nullish()
 
-/** GET /secrets and /configs, where it used any. @param previous PreviousSpec. @returns as in `secret db_password` */
+/** Lists the secrets and configs in a PreviousSpec that no longer exist, such as `secret db_password`. */
 export async function goneObjects(engine: Engine, previous: unknown, signal: AbortSignal): Promise<string[]> {
   const container = earlierSpec.parse(previous)?.TaskTemplate.ContainerSpec
   const gone = async (kind: ObjectKind, used: ReadonlyArray<{ id: string; name: string }>) => {
@@ -88,9 +87,8 @@ export async function goneObjects(engine: Engine, previous: unknown, signal: Abo
 }
 
 /**
- * @param networks their names by id
- * @param gone secrets and configs of the earlier version that are no longer there, as in `secret db_password`.
- * Errors: `input.invalid` at `service` where there is nothing to go back to.
+ * Errors: `input.invalid` on `service` if there is no previous version.
+ * @param missing the result of `findMissingObjects`
  */
 export function rollbackPreview(
   scene: ServiceScene,
@@ -105,30 +103,30 @@ export function rollbackPreview(
   const changed =
     was === undefined || will === undefined
       ? []
-      : // They come with the image.
+      : // Platforms are derived from the image.
         fieldDiff(was, will, undefined).fields.filter((field) => !field.name.startsWith('platforms.'))
   const stops = replicasOf(previous) === 0 && replicasOf(now) !== 0
   return {
     title: `Roll ${name} back?`,
-    intro: 'It goes back to the version before its last update, as the engine kept it.',
+    intro: 'Restores the version that Docker saved before the last update.',
     settings: { headline: counted(changed.length, 'field changes', 'fields change'), detail: '', changed },
     consequences: [
-      ...(changed.length === 0 ? [consequence('idle', 'The version before asked for the same.')] : []),
+      ...(changed.length === 0 ? [consequence('idle', 'The previous version has the same settings.')] : []),
       ...(gone.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `No task will start: the version before needs ${listed(gone)}, which ${gone.length === 1 ? 'is' : 'are'} gone.`,
-              'Update the service to what it should use instead.',
+              `No tasks will start: the previous version needs ${listed(gone)}, which no longer ${gone.length === 1 ? 'exists' : 'exist'}.`,
+              'Edit the service instead of rolling it back.',
             ),
           ]),
       ...(stops
         ? [
             consequence(
               'bad',
-              'It serves nothing any more.',
-              'The version before was scaled to 0, as for the copy of a volume. Scale it up afterwards.',
+              'The service becomes unavailable.',
+              'The previous version was scaled to 0, for example during a volume backup. Scale it up afterward.',
             ),
           ]
         : replacement({ ...scene, raw: { ...scene.raw, Spec: previous } }, rollbackPolicy(now))),
@@ -136,7 +134,7 @@ export function rollbackPreview(
     confirm: `Roll ${name} back`,
     destructive: stops,
     typedName: null,
-    note: 'Can be undone with Roll back once more.',
+    note: 'To undo, roll back again.',
   }
 }
 

@@ -1,4 +1,4 @@
-// How many more tasks of a service find a node now, as swarmkit's scheduler would place them. Pure.
+// Simulates SwarmKit's scheduler to estimate how many additional tasks of a service can be placed.
 import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -13,11 +13,11 @@ import {
 
 export interface Room {
   readonly placed: number
-  /** Nodes that are ready, active and meet its constraints. */
+  /** Nodes that are ready, active and meet the service's constraints. */
   readonly fitting: readonly SwarmNode[]
-  /** Those of them that can take one. */
+  /** Eligible nodes with capacity for at least one more task. */
   readonly open: readonly SwarmNode[]
-  /** Why no more are placed, a clause for each node. */
+  /** Why no more tasks can be placed: one clause per node. */
   readonly why: readonly string[]
 }
 

@@ -1,4 +1,3 @@
-// Scale: how many replicas are asked for.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
@@ -15,36 +14,37 @@ import { defineAction } from '../../core/actions/define.ts'
 export type ScaleAction = ActionOf<'service.scale'>
 
 /**
- * Changes Mode.Replicated.Replicas only. Errors: `input.invalid` at `replicas` for global services and jobs,
- * `engine.conflict` where it is another than `from` by now.
+ * Changes only Mode.Replicated.Replicas. Errors: `input.invalid` on `replicas` for global services and jobs,
+ * `engine.conflict` if the current count no longer matches `from`.
  */
 function scaled(spec: RawSpec, { replicas, from }: ScaleAction): RawSpec {
   const now = replicasOf(spec)
   if (now === null) {
-    const what = spec.Mode.Global ? 'is global: it runs once on every node that fits' : 'is a job'
+    const what = spec.Mode.Global ? 'is global (one task on each eligible node)' : 'is a job'
     throw new AppError('input.invalid', `${spec.Name} ${what}, so it cannot be scaled.`, {
       field: 'replicas',
       hint: 'Change its constraints instead, or scale a replicated service.',
     })
   }
-  if (from !== undefined && from !== now) throw movedMeanwhile(`The replicas of ${spec.Name}`, from, now)
+  if (from !== undefined && from !== now) throw movedMeanwhile(`The replica count of ${spec.Name}`, from, now)
   return { ...spec, Mode: { ...spec.Mode, Replicated: { ...spec.Mode.Replicated, Replicas: replicas } } }
 }
 
 type Body = Omit<ActionPreview, 'commands' | 'asOf'>
 
-/** Errors: as scaling itself, `input.invalid` for what cannot be scaled, `engine.conflict` where `from` is old. */
+/** Throws the same errors as `applyScale`. */
 export function scalePreview(action: ScaleAction, scene: ServiceScene): Body {
   scaled(scene.raw.Spec, action)
   const { name } = scene.service
   const now = replicasOf(scene.raw.Spec) ?? 0
   const { replicas } = action
   return {
-    title: replicas === now ? `${name} runs ${now} already` : `Scale ${name} from ${now} to ${replicas}?`,
+    title:
+      replicas === now ? `${name} is already scaled to ${now}` : `Scale ${name} from ${now} to ${replicas}?`,
     intro: '',
     consequences:
       replicas === now
-        ? [consequence('idle', 'Nothing changes.', `It is asked for ${counted(now, 'replica')} already.`)]
+        ? [consequence('idle', 'Nothing changes.', `It is already set to ${counted(now, 'replica')}.`)]
         : replicas > now
           ? growth(replicas - now, scene)
           : shrinking(now - replicas, replicas, scene),
@@ -62,12 +62,12 @@ function growth(more: number, { service, raw, nodes, services, clusterTasks }: S
     ...(nanoCpus > 0 ? [counted((nanoCpus * more) / 1e9, 'core')] : []),
     ...(memoryBytes > 0 ? [preciseBytes(memoryBytes * more)] : []),
   ]
-  const asked =
+  const reservation =
     reserved.length === 0
       ? ''
       : `${more === 1 ? 'It reserves' : 'Together they reserve'} ${listed(reserved)} more.`
   return [
-    consequence('busy', `${counted(more, 'more task')} ${more === 1 ? 'starts' : 'start'}.`, asked),
+    consequence('busy', `${counted(more, 'more task')} ${more === 1 ? 'starts' : 'start'}.`, reservation),
     room(),
   ]
 
@@ -79,26 +79,26 @@ function growth(more: number, { service, raw, nodes, services, clusterTasks }: S
     if (fitting.length === 0) {
       return consequence(
         'bad',
-        'No node can take them now.',
-        `None is ready, active and meets its constraints${rules}.`,
+        'No node can run the new tasks right now.',
+        `A node must be ready, active and meet the service’s constraints${rules}.`,
       )
     }
     if (placed < forecast) {
       return consequence(
         'warn',
-        `${counted(more - placed, 'task')} will find no node.`,
-        `${placed === 0 ? '' : `There is room for ${placed}. `}${listed(why, 3)}.`,
+        `${counted(more - placed, 'task')} cannot be scheduled.`,
+        `${placed === 0 ? '' : `There is capacity for ${placed}. `}${listed(why, 3)}.`,
       )
     }
     return consequence(
       'ok',
-      `${more === 1 ? 'It fits' : 'They fit'}: ${open.length} of ${counted(nodes.size, 'node')} ${open.length === 1 ? 'has' : 'have'} room${rules}.`,
+      `${more === 1 ? 'It fits' : 'They fit'}: ${open.length} of ${counted(nodes.size, 'node')} ${open.length === 1 ? 'has' : 'have'} capacity${rules}.`,
       listed(open.map(({ hostname }) => hostname)),
     )
   }
 }
 
-/** Whoever asks for more than this gets no better forecast by waiting for it. */
+/** Simulating more tasks would take longer without improving the estimate. */
 const mostForecast = 10_000
 
 function shrinking(fewer: number, replicas: number, { service, tasks, nodes }: ServiceScene): Consequence[] {
@@ -112,24 +112,24 @@ function shrinking(fewer: number, replicas: number, { service, tasks, nodes }: S
     return [
       consequence(
         'bad',
-        'It serves nothing any more.',
-        ports.length > 0 ? `Nobody answers on ${listed(ports)}.` : '',
+        'The service becomes unavailable.',
+        ports.length > 0 ? `It stops responding on ${listed(ports)}.` : '',
       ),
       consequence(
         'hold',
         `All ${counted(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
         places,
       ),
-      consequence('ok', 'Its settings, networks and volumes stay.'),
+      consequence('ok', 'Its settings, networks and volumes are kept.'),
     ]
   }
   return [
     consequence(
       'hold',
-      `${counted(fewer, 'task')} of ${live.length} ${fewer === 1 ? 'stops' : 'stop'}.`,
-      `The swarm chooses: those that do not run first, then from the nodes that hold the most. Now: ${places}.`,
+      `Stops ${fewer} of ${counted(live.length, 'task')}.`,
+      `Swarm first removes tasks that are not running, then tasks on the nodes that have the most. Current tasks: ${places}.`,
     ),
-    consequence('ok', `${counted(replicas, 'task')} ${replicas === 1 ? 'goes' : 'go'} on.`),
+    consequence('ok', `${counted(replicas, 'task')} ${replicas === 1 ? 'keeps' : 'keep'} running.`),
   ]
 }
 

@@ -1,4 +1,4 @@
-// What a preview is computed from: the service or node as the engine has it now, and the live picture around it.
+// The input for service previews: the service as Docker reports it now, plus the live cluster state.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -13,28 +13,27 @@ import type { Asked, PreviewBody } from '../../core/actions/define.ts'
 export interface ServiceScene {
   readonly service: Service
   readonly raw: RawService
-  /** All it remembers. */
+  /** Includes stopped tasks that are still in the task history. */
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly strains?: NonNullable<ClusterState['strains']>
-  /** Every service, to see whose ports and names are taken. */
+  /** All services, for detecting port and name conflicts. */
   readonly services: ReadonlyMap<string, Service>
-  /** Of all services, to see what is free on each node. */
+  /** The tasks of all services, for calculating each node's free capacity. */
   readonly clusterTasks: readonly Task[]
 }
 
-/** Those that run or are about to. */
 export const liveTasks = (tasks: readonly Task[]): Task[] => tasks.filter(isLive)
 export const isLive = ({ phase }: Pick<Task, 'phase'>): boolean =>
   phase === 'running' || phase === 'starting' || phase === 'pending'
 
-/** `web.1 on node2`. */
+/** For example, `web.1 on node2`. */
 export const placed = (task: Task, nodes: ReadonlyMap<string, SwarmNode>): string => {
   const node = task.nodeId === null ? undefined : nodes.get(task.nodeId)?.hostname
   return node === undefined ? task.name : `${task.name} on ${node}`
 }
 
-/** `8080/tcp`. */
+/** For example, `8080/tcp`. */
 export const portsInWords = (ports: Service['ports']): string[] =>
   ports.filter(({ published }) => published !== null).map((port) => `${port.published}/${port.protocol}`)
 
@@ -59,7 +58,7 @@ export async function serviceScene(
   }
 }
 
-/** The preview of a change to one service; its commands name the service. */
+/** The equivalent commands use the service's name, even if the action refers to it by ID. */
 export async function previewOn(
   wish: Extract<Action, { kind: `service.${string}`; service: string }>,
   { engine, tools, signal }: Asked,

@@ -1,4 +1,4 @@
-// A service's spec as the fields of a stack file, in words and values as a reader would write them.
+// Flattens a service spec into fields with stack file names and human-readable values.
 import { mayBeSecret, withoutSecretParts } from '../../../shared/access/mayBeSecret.ts'
 import { kinds } from '../../../shared/services/settingKinds.ts'
 import { settings } from '../../../shared/services/settings.ts'
@@ -17,7 +17,7 @@ import {
   withAt,
 } from '../../../shared/util/json.ts'
 
-/** Field names, as in `image` or `update_config.parallelism`, with their values. `compare` tells values apart that read the same. */
+/** Keyed by name, such as `update_config.parallelism`. `compare` distinguishes values that display the same. */
 export type Fields = ReadonlyMap<string, FieldValue>
 export interface FieldValue {
   readonly shown: string
@@ -44,7 +44,7 @@ const shownOf = ({ kind }: (typeof settings)[keyof typeof settings]): Words =>
         ? plain
         : kinds[kind].shown
 
-/** One value each: its path in the spec, its name in a stack file. Those that can be changed one by one come from their table. */
+/** Spec path, stack file name and formatter. Individually editable fields come from the settings table. */
 const singles: ReadonlyArray<readonly [readonly string[], string, Words]> = [
   [[...C, 'Image'], 'image', shortImage],
   [['Mode', 'Replicated', 'Replicas'], 'replicas', plain],
@@ -70,7 +70,7 @@ const singles: ReadonlyArray<readonly [readonly string[], string, Words]> = [
   [[...T, 'ForceUpdate'], 'force_update', plain],
 ]
 
-/** Maps of the user's own keys: one field a key. */
+/** Maps with user-defined keys. Each key becomes a field. */
 const maps: ReadonlyArray<readonly [readonly string[], string]> = [
   [['Labels'], 'deploy.labels'],
   [[...C, 'Labels'], 'labels'],
@@ -78,7 +78,7 @@ const maps: ReadonlyArray<readonly [readonly string[], string]> = [
   [[...T, 'LogDriver', 'Options'], 'logging.options'],
 ]
 
-/** Lists whose items have a name: one field an item. */
+/** Lists of named items. Each item becomes a field. */
 const lists: ReadonlyArray<readonly [readonly string[], (item: Json) => readonly [string, string]]> = [
   [[...C, 'Mounts'], (item) => [`volumes.${textOf(item['Target'])}`, mountInWords(item)]],
   [[...C, 'Secrets'], (item) => [`secrets.${textOf(item['SecretName'])}`, objectUseInWords(item)]],
@@ -108,7 +108,7 @@ const lists: ReadonlyArray<readonly [readonly string[], (item: Json) => readonly
   ],
   [
     [...T, 'Placement', 'Platforms'],
-    (item) => [`platforms.${textOf(item['OS'])}/${textOf(item['Architecture']) || 'arm'}`, 'runs there'],
+    (item) => [`platforms.${textOf(item['OS'])}/${textOf(item['Architecture']) || 'arm'}`, 'supported'],
   ],
   [
     [...T, 'Placement', 'Preferences'],
@@ -116,7 +116,7 @@ const lists: ReadonlyArray<readonly [readonly string[], (item: Json) => readonly
   ],
 ]
 
-/** @param spec as `canonical` gives it */
+/** @param spec the result of `canonicalizeSpec` */
 export function serviceFields(spec: Json): Fields {
   const fields = new Map<string, FieldValue>()
   let rest: Json = withAt(spec, ['Name'], undefined)
@@ -164,7 +164,7 @@ export function serviceFields(spec: Json): Fields {
   return fields
 }
 
-/** What stands for a value that may be a password. */
+/** Displayed instead of a value that may be a password. */
 export const hidden = '••••••'
 
 const modes: Readonly<Record<string, string>> = {
@@ -174,7 +174,7 @@ const modes: Readonly<Record<string, string>> = {
   GlobalJob: 'global-job',
 }
 
-/** What has no word of its own, by its path in the Engine API. */
+/** Fields with no stack file name are listed under their Engine API path. */
 function* leaves(value: unknown, path: string): Generator<readonly [string, unknown]> {
   if (!isRecord(value)) {
     yield [path, value]
@@ -186,9 +186,7 @@ function* leaves(value: unknown, path: string): Generator<readonly [string, unkn
   }
 }
 
-// What a service mounts, in one clause.
-
-/** As in `volume shop_data, read-only` or `volume media (nfs :/export, addr=10.0.0.5)`. */
+/** For example, `volume shop_data, read-only` or `volume media (nfs :/export, addr=10.0.0.5)`. */
 function mountInWords(mount: Json): string {
   const type = textOf(mount['Type']) || 'volume'
   const source = textOf(mount['Source'])
@@ -203,7 +201,7 @@ function mountInWords(mount: Json): string {
   const propagation = textOf(at(mount, 'BindOptions', 'Propagation'))
   return [
     `${type}${source === '' ? '' : ` ${source}`}${made.length === 0 ? '' : ` (${made.join(', ')})`}`,
-    ...(part === '' ? [] : [`its folder ${part}`]),
+    ...(part === '' ? [] : [`subpath ${part}`]),
     ...(mount['ReadOnly'] === true ? ['read-only'] : []),
     ...(at(mount, 'VolumeOptions', 'NoCopy') === true ? ['nocopy'] : []),
     ...(size > 0 ? [preciseBytes(size)] : []),
@@ -211,11 +209,11 @@ function mountInWords(mount: Json): string {
   ].join(', ')
 }
 
-/** Mount options hold passwords, as in `username=web,password=…`. */
+/** Mount options can contain passwords, such as `username=web,password=…`. */
 const withoutPassword = (key: string, value: string): string =>
   mayBeSecret(key) ? '…' : maskedText(value).replace(/(credentials=)[^,]*/gi, '$1…')
 
-/** Where a secret or config is in the container, and for whom. */
+/** Formats the target, owner and mode of a secret or config. */
 function objectUseInWords(use: Json): string {
   const file = use['File']
   if (!isRecord(file)) return 'used'

@@ -1,4 +1,4 @@
-// What a preview needs of a raw service spec, read tolerantly: what the engine leaves out has the engine's own defaults.
+// Extracts the fields that previews need from a raw service spec. Missing fields get Docker's defaults.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ServiceData, TaskNeeds } from '../../../shared/model/service.ts'
@@ -15,7 +15,7 @@ const count = z
   .transform((value) => value ?? 0)
 const policy = z
   .object({
-    // Absent means zero on the wire, and zero means all at once.
+    // Docker omits zero values, and zero means all at once.
     Parallelism: count,
     Delay: count,
     FailureAction: text,
@@ -61,13 +61,12 @@ export interface SpecFacts extends ServiceData {
   readonly rollback: ChangePolicy
 }
 
-/** The spec of a service as the engine gave it. */
 export function specIn(service: unknown): unknown {
   if (typeof service === 'object' && service !== null && 'Spec' in service) return service.Spec
-  throw new AppError('engine.failed', 'The engine’s answer about a service is not understood.')
+  throw new AppError('engine.failed', 'Docker returned an unexpected response for a service.')
 }
 
-/** @param raw Spec or PreviousSpec as the engine gave it */
+/** @param raw Spec or PreviousSpec from the Docker API */
 export function specFacts(raw: unknown): SpecFacts {
   const parsed = spec.parse(raw)
   const container = parsed.TaskTemplate?.ContainerSpec

@@ -1,4 +1,4 @@
-// The networks, secrets and configs that settings name, with their ids.
+// Looks up the IDs of the networks, secrets and configs that settings refer to by name.
 import { AppError } from '../../../shared/errors.ts'
 import type { ServiceChange } from '../../../shared/model/serviceChange.ts'
 import type { SpecNames } from '../../../shared/services/serviceSettings.ts'
@@ -6,7 +6,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
 
-/** GET /networks, /secrets and /configs, as far as the changes need them. Errors: `input.invalid` for what is not there. */
+/** Fetches only the lists that the changes need. Errors: `input.invalid` if a referenced object is missing. */
 export async function namesFor(
   engine: Engine,
   changes: readonly ServiceChange[],

@@ -1,4 +1,3 @@
-// An update that runs by itself should take itself back.
 import { expect, it } from 'vitest'
 import { unattended } from './unattended.ts'
 
@@ -13,16 +12,16 @@ const risks = (UpdateConfig: Record<string, unknown>, Healthcheck?: Record<strin
     },
   })
 
-it('is told where a failed version would stay, with the change that prevents it', () => {
+it('warns if a failed version would not be rolled back, and suggests a fix', () => {
   const to = (ns: number) => [
     { field: 'update.onFailure', to: 'rollback' },
     { field: 'update.monitorNs', to: ns },
   ]
   expect(risks({})).toMatchObject([
-    { text: expect.stringContaining('does not go back'), action: { changes: to(60 * second) } },
+    { text: expect.stringContaining('does not roll back'), action: { changes: to(60 * second) } },
   ])
   const back = { FailureAction: 'rollback' }
-  expect(risks(back)).toMatchObject([{ text: expect.stringContaining('watched for only 5 s') }])
+  expect(risks(back)).toMatchObject([{ text: expect.stringContaining('monitored for only 5 s') }])
   expect(risks({ ...back, Monitor: 30 * second })).toEqual([])
   const slow = { StartPeriod: 60 * second, Interval: 10 * second, Retries: 3 }
   expect(risks({ ...back, Monitor: 60 * second }, slow)).toMatchObject([

@@ -1,11 +1,11 @@
-// Whether an update that nobody watches takes itself back when the new version fails, and what makes it so. Pure.
+// Checks whether a failed unattended update would roll back automatically, and suggests a fix if not.
 import { at, numberOf } from '../../../shared/util/json.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { ServiceScene } from './scene.ts'
 import { specFacts } from './specFacts.ts'
 
 const second = 1e9
-/** What most programs take to fail after their start. */
+/** Most programs that fail after startup do so within this time. */
 const leastNs = 30 * second
 const usualNs = 60 * second
 
@@ -29,8 +29,8 @@ export function unattended({
     {
       text:
         onFailure === 'rollback'
-          ? `${name} is watched for only ${Math.round(monitorNs / second)} s after an update. A version that fails later stays.`
-          : `${name} does not go back by itself if a new version fails.`,
+          ? `${name} is monitored for only ${Math.round(monitorNs / second)} s after an update. A version that fails later is not rolled back.`
+          : `${name} does not roll back automatically if a new version fails.`,
       action: {
         kind: 'service.edit',
         service: name,

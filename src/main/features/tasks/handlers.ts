@@ -1,5 +1,5 @@
-// One task, asked of the manager and of its own node. What is taken out of a container or put into it is written to the
-// audit log.
+// Task data comes from a manager, and container data from the task's node. Downloads and uploads are recorded
+// in the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { tidyPath, topOf } from '../../../shared/model/containerFile.ts'
@@ -34,7 +34,6 @@ interface OfTask {
   readonly task: string
 }
 
-/** Names in one line of the audit log. */
 const mostNamed = 5
 
 export function tasksHandlers(parts: TasksParts): Handlers['tasks'] {
@@ -117,7 +116,7 @@ export function tasksHandlers(parts: TasksParts): Handlers['tasks'] {
     upload: async ({ folder, files, replace, ...asked }, { signal, caller }) => {
       const { name, readOnly } = clusters.connection(asked.connectionId)
       if (readOnly)
-        throw new AppError('connection.readOnly', `${name} is read-only: nothing is uploaded there.`)
+        throw new AppError('connection.readOnly', `Cannot upload files because ${name} is read-only.`)
       return there(asked, signal, async (container) => {
         let end = (_error: AppError | null): void => {}
         const wish = { folder: tidyPath(folder), files, replace }

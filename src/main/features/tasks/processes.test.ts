@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { readTop } from './processes.ts'
 
-test('reads the columns that were asked for', () => {
+test('parses the requested columns', () => {
   const Titles = ['PID', 'UID', 'RSS', 'ELAPSED', 'TIME', 'COMMAND']
   const Processes = [
     ['4711', '0', '2048', '93784', '1-02:03:04', 'nginx: master process nginx -g daemon off;'],
@@ -18,7 +18,7 @@ test('reads the columns that were asked for', () => {
   ])
 })
 
-test('reads what BusyBox tells, and leaves open what it does not', () => {
+test('parses BusyBox output and returns null for missing columns', () => {
   const Titles = ['PID', 'USER', 'TIME', 'COMMAND']
   expect(readTop({ Titles, Processes: [['12', 'deploy', '1:05', 'sh']] })).toEqual([
     { pid: 12, user: 'deploy', cpuSeconds: 65, elapsedSeconds: null, memoryBytes: null, command: 'sh' },

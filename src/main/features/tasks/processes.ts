@@ -1,4 +1,4 @@
-// The processes of a container. The engine asks the `ps` of its machine, which may be of BusyBox and know few columns.
+// Docker lists a container's processes with the host's `ps`. The BusyBox version supports only a few columns.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ContainerProcess } from '../../../shared/model/process.ts'
@@ -9,7 +9,7 @@ import type { TaskContainer } from './taskContainer.ts'
 const columns = '-eo pid,uid,rss,etimes,cputime,args'
 const answer = z.object({ Titles: z.array(z.string()), Processes: z.array(z.array(z.string())).nullish() })
 
-/** GET /containers/{id}/top. Errors: `engine.notFound`, `engine.conflict` where it does not run. */
+/** GET /containers/{id}/top. Errors: `engine.notFound`, `engine.conflict` if the container is not running. */
 export async function listProcesses(
   { engine, id, name }: TaskContainer,
   signal: AbortSignal,
@@ -25,12 +25,12 @@ export async function listProcesses(
   } catch (error) {
     const isRefused = error instanceof AppError && /^engine\.(?:failed|invalid)$/.test(error.code)
     if (!isRefused) throw error
-    // Its own choice of columns.
+    // Fall back to the default columns.
     return readTop(await ask({}))
   }
 }
 
-/** What `docker top` answers, whatever columns it has. */
+/** Parses a `docker top` response with any set of columns. */
 export function readTop(raw: unknown): ContainerProcess[] {
   const { Titles: titles, Processes: rows } = parseRecord(answer, raw, 'the processes')
   const column = (...names: string[]): number => titles.findIndex((title) => names.includes(title))
@@ -56,7 +56,7 @@ export function readTop(raw: unknown): ContainerProcess[] {
   })
 }
 
-/** `90`, `01:30`, `2-03:04:05`; null for anything else. */
+/** Accepts `90`, `01:30` and `2-03:04:05`. Returns null for any other format. */
 function secondsIn(text: string | undefined): number | null {
   const found = /^(?:(\d+)-)?(?:(?:(\d+):)?(\d+):)?(\d+)$/.exec(text?.trim() ?? '')
   if (found === null) return null

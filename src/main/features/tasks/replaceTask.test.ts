@@ -20,7 +20,7 @@ function scene(service: Service, template: Record<string, unknown> = {}): Servic
   }
 }
 
-test('says what happens, with the times of the service', () => {
+test('previews the replacement with the service’s restart delay and grace period', () => {
   const web = scene(serviceOf('web', { restart: 'any' }), {
     RestartPolicy: { Delay: 2e9 },
     ContainerSpec: { StopGracePeriod: 30e9 },
@@ -30,23 +30,23 @@ test('says what happens, with the times of the service', () => {
   expect(consequences.map(({ text }) => text)).toEqual([
     'web.2 stops on node2.',
     'Swarm starts a new task after 2 s.',
-    '1 other task goes on.',
-    'Files written inside its container are removed. Volumes stay.',
+    '1 other task keeps running.',
+    'Files written inside its container are removed. Volumes are kept.',
   ])
   expect(consequences[0]?.detail).toContain('30 s')
 })
 
-test('kills where a task that ends well would not be replaced, and refuses where none would', () => {
+test('kills the container if the restart condition is on-failure, and refuses if it is none', () => {
   const onFailure = scene(serviceOf('web', { restart: 'on-failure' }))
   expect(previewReplacement(onFailure, 'web.1').commands?.[1]).toBe('docker kill c1c1c1c1c1c1')
   const never = scene(serviceOf('web', { restart: 'none' }))
   expect(() => previewReplacement(never, 'web.1')).toThrow('would not start another task')
 })
 
-test('warns of data that stays on the node', () => {
+test('warns about data that is local to the node', () => {
   const data = { written: ['/srv/db'], localVolumes: [], hostPaths: ['/srv/db'] }
   const { consequences } = previewReplacement(scene(serviceOf('web', { restart: 'any', data })), 'web.1')
   expect(consequences).toContainEqual(
-    expect.objectContaining({ tone: 'warn', text: 'The new task finds its data only on node1.' }),
+    expect.objectContaining({ tone: 'warn', text: 'The task’s data exists only on node1.' }),
   )
 })

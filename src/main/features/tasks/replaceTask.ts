@@ -1,5 +1,5 @@
-// Replaces one task. Swarm has no request for that: its container is stopped on its node, and Swarm starts another task in
-// the same slot, as its restart policy says.
+// Swarm has no API for replacing a single task. Instead, the container is stopped on its node, and Swarm starts
+// a new task in the same slot according to the restart policy.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -19,7 +19,7 @@ import { liveTasks, serviceScene, specFacts, type ServiceScene } from '../servic
 
 type Wish = ActionOf<'task.replace'>
 
-/** What Swarm does where the spec says nothing; nanoseconds. */
+/** Swarm's defaults. */
 const usualDelay = 5e9
 const usualGrace = 10e9
 
@@ -35,13 +35,13 @@ interface Chosen {
   readonly task: Task & { readonly nodeId: string; readonly containerId: string }
   readonly node: string
   readonly container: string
-  /** Seconds that the container has to end by itself; null: it is killed at once. */
+  /** Seconds that the container has to stop gracefully. If null, it is killed immediately. */
   readonly grace: number | null
   readonly delay: number
   readonly maxAttempts: number
 }
 
-/** Errors: `engine.notFound`, `engine.conflict` where it does not run or Swarm would start no other. */
+/** Errors: `engine.notFound`, `engine.conflict` if the task is not running or Swarm would not replace it. */
 function choose({ service, raw, tasks, nodes }: ServiceScene, reference: string): Chosen {
   const named = tasks.filter(({ id, name }) => id === reference || name === reference)
   const task = named.find(({ phase }) => phase === 'running') ?? named[0]
@@ -59,7 +59,7 @@ function choose({ service, raw, tasks, nodes }: ServiceScene, reference: string)
     task: { ...task, nodeId, containerId },
     node: nodes.get(nodeId)?.hostname ?? nodeId,
     container: containerId.slice(0, 12),
-    // One that ends by itself may end well, and then nothing takes its place.
+    // A graceful stop may exit with code 0, and the on-failure policy would then not replace the task.
     grace: service.restart === 'any' ? Math.ceil((container?.StopGracePeriod ?? usualGrace) / 1e9) : null,
     delay: Math.round((policy?.Delay ?? usualDelay) / 1e9),
     maxAttempts: policy?.MaxAttempts ?? 0,
@@ -90,37 +90,39 @@ export function previewReplacement(scene: ServiceScene, reference: string): Prev
         'hold',
         `${task.name} stops on ${node}.`,
         grace === null
-          ? `It is killed at once: ${service.name} restarts only tasks that fail.`
-          : `It has ${grace} s to end by itself, then it is killed.`,
+          ? `It is killed immediately, because ${service.name} restarts only tasks that fail.`
+          : `It has ${grace} s to stop gracefully before it is killed.`,
       ),
       consequence(
         'busy',
-        `Swarm starts a new task ${delay === 0 ? 'at once' : `after ${delay} s`}.`,
-        isGlobal ? `On ${node} again.` : staysPut ? '' : 'On any node that fits.',
+        `Swarm starts a new task ${delay === 0 ? 'immediately' : `after ${delay} s`}.`,
+        isGlobal ? `On ${node} again.` : staysPut ? '' : 'On any eligible node.',
       ),
       others.length === 0
         ? consequence(
             'warn',
             `${service.name} is down until then.`,
-            startsFirst ? 'Restart the service instead: then the new task starts before this one stops.' : '',
+            startsFirst
+              ? 'To avoid downtime, restart the service instead. The new task then starts before this one stops.'
+              : '',
           )
         : consequence(
             'ok',
-            `${others.length} ${others.length === 1 ? 'other task goes' : 'other tasks go'} on.`,
+            `${others.length} ${others.length === 1 ? 'other task keeps' : 'other tasks keep'} running.`,
           ),
       ...(bound.length > 0
         ? [
             consequence(
               'warn',
-              `The new task finds its data only on ${node}.`,
-              `${listed(bound)} ${bound.length === 1 ? 'is' : 'are'} on that node’s own disk.`,
+              `The task’s data exists only on ${node}.`,
+              `${listed(bound)} ${bound.length === 1 ? 'is' : 'are'} on that node’s local disk.`,
             ),
           ]
         : []),
       ...(maxAttempts > 0
         ? [consequence('warn', `It counts as one of ${maxAttempts} restart attempts.`)]
         : []),
-      consequence('idle', 'Files written inside its container are removed. Volumes stay.'),
+      consequence('idle', 'Files written inside its container are removed. Volumes are kept.'),
     ],
     confirm: 'Replace task',
     destructive: false,
@@ -133,14 +135,14 @@ export function previewReplacement(scene: ServiceScene, reference: string): Prev
 function replace(scene: ServiceScene, wish: Wish, tools: Pick<ActionTools, 'nodeHost'>): Accepted {
   const chosen = choose(scene, wish.task)
   const { service, task, node } = chosen
-  let now = `${task.name} still runs on ${node}`
+  let now = `${task.name} is still running on ${node}`
   const stop: Step = {
     title: `Stop ${task.name} on ${node}`,
     take: async function* (_, signal) {
       yield { detail: 'Stopping' }
       const host = await tools.nodeHost(task.nodeId, signal)
       await stopContainer(await host.engine(signal), chosen, signal)
-      now = `${task.name} was stopped; Swarm replaces it by itself`
+      now = `${task.name} was stopped; Swarm replaces it automatically`
       return { state: 'done', detail: 'Stopped' }
     },
   }
@@ -185,7 +187,7 @@ const stopContainer = (
     signal,
   )
 
-/** So many new ones may fail before it is given up. */
+/** The operation fails once this many replacement tasks have failed. */
 const mostFailures = 3
 
 function successorOf({ service, task }: Chosen, tools: StepTools): Follower {
@@ -214,11 +216,12 @@ function successorOf({ service, task }: Chosen, tools: StepTools): Follower {
       if (newest === undefined)
         return tools.state().services.has(service.id)
           ? seen('running', 'Waiting for Swarm')
-          : seen('superseded', 'The service was removed meanwhile')
+          : seen('superseded', 'The service was removed in the meantime')
       const where = nodes.get(newest.nodeId ?? '')?.hostname
-      if (newest.phase === 'running') return seen('converged', `${newest.name} runs on ${where ?? 'a node'}`)
+      if (newest.phase === 'running')
+        return seen('converged', `${newest.name} is running on ${where ?? 'a node'}`)
       const why = newest.error ?? newest.message
-      if (failures.length >= mostFailures) return seen('failed', `The new tasks fail: ${why}`)
+      if (failures.length >= mostFailures) return seen('failed', `The new tasks keep failing: ${why}`)
       return seen('running', `${where === undefined ? 'No node yet' : `On ${where}`}: ${why}`)
     },
   }

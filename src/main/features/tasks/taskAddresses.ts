@@ -1,4 +1,3 @@
-// The addresses of a task, one for each of its networks.
 import { z } from 'zod'
 import { list, parseRecord, text } from '../../core/docker/fields.ts'
 
@@ -11,7 +10,7 @@ const attached = z.object({
   ),
 })
 
-/** @param raw as GET /tasks/{id} answers it */
+/** Returns the task's IP address on each network. `raw` is the response of GET /tasks/{id}. */
 export const taskAddresses = (raw: unknown): { network: string; address: string }[] =>
   parseRecord(attached, raw, 'this task').NetworksAttachments.flatMap(({ Network, Addresses }) =>
     Addresses.map((address) => ({

@@ -1,4 +1,4 @@
-// Finds the container of a task and the engine that has it: the manager knows the task, its node the container.
+// Looks up a task on a manager, then connects to the Docker Engine on the node that has its container.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { askJson } from '../../core/docker/ask.ts'
@@ -17,7 +17,7 @@ export interface TaskPlaces {
 }
 
 export interface TaskContainer {
-  /** The task's, as in `shop_api.3`. */
+  /** The task name, such as `shop_api.3`. */
   readonly name: string
   readonly node: string
   readonly id: string
@@ -29,7 +29,7 @@ export interface TaskContainer {
 export const rawTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
   askJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: 'such task' }, signal)
 
-/** Errors: `engine.notFound`, `engine.conflict` where the task has no container yet, what keeps its node from being reached. */
+/** Errors: `engine.notFound`, `engine.conflict` if the task has no container, or the node's connection error. */
 export async function taskContainer(
   { clusters, nodeLinks }: TaskPlaces,
   connectionId: string,
@@ -37,14 +37,14 @@ export async function taskContainer(
   signal: AbortSignal,
 ): Promise<TaskContainer & { readonly serviceId: string }> {
   const state = await clusters.get(connectionId).feed.synced(signal)
-  // The picture holds the present tasks only.
+  // The cluster state contains only current tasks.
   const task =
     state.tasks.get(taskId) ??
     normalizeTask(await rawTask(await clusters.engine(connectionId, signal), taskId, signal), {
       service: (id) => state.services.get(id),
       nodeName: (id) => state.nodes.get(id)?.hostname,
     })
-  if (task === null) throw new AppError('engine.notFound', 'This task belongs to no service.')
+  if (task === null) throw new AppError('engine.notFound', 'This task does not belong to a service.')
   const { name, nodeId, containerId, phase } = task
   if (nodeId === null || containerId === null)
     throw new AppError('engine.conflict', `${name} has no container${phase === 'pending' ? ' yet' : ''}.`)
@@ -67,11 +67,11 @@ const endedContainer = z.object({
   }),
 })
 
-/** How the container of an ended task ended: the manager does not know. Errors: as above, `engine.failed`. */
+/** Only the node has these exit details. Errors: those of `findTaskContainer`, and `engine.failed`. */
 export async function containerEnd(...of: Parameters<typeof taskContainer>): Promise<{
   readonly serviceId: string
   readonly outOfMemory: boolean
-  /** Milliseconds since 1970, by the clock of its node. */
+  /** Unix time in milliseconds, from the node's clock. */
   readonly startedAt: number
   readonly endedAt: number
 }> {
@@ -87,7 +87,7 @@ export async function containerEnd(...of: Parameters<typeof taskContainer>): Pro
   }
 }
 
-/** What is missing may be the container itself: Swarm removes those of old tasks. Asked only where something is missing. */
+/** After a not-found error, checks whether the container itself is gone. Swarm removes those of old tasks. */
 export async function containerGone(
   error: unknown,
   { name, node, id, engine }: TaskContainer,

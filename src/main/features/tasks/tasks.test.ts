@@ -1,4 +1,4 @@
-// A task's page on the demo engine, whose containers have no `stat`: files go by the engine's archives there.
+// Runs against the demo engine. Its containers have no `stat`, so file access uses the archive API.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -18,7 +18,7 @@ beforeAll(async () => {
   connectionId = (await app.handlers.connections.openDemo(undefined, context)).id
   const tasks = await app.handlers.services.tasks({ connectionId, service: 'shop_web' }, context)
   const running = tasks.find(({ phase }) => phase === 'running')
-  if (running === undefined) throw new Error('no task runs')
+  if (running === undefined) throw new Error('no running task')
   task = running
 })
 afterAll(async () => {
@@ -49,7 +49,7 @@ async function put(name: string, bytes: Buffer, replace = false): Promise<readon
   return []
 }
 
-test('lists folders, and opens those that links lead to', async () => {
+test('lists folders and follows links to folders', async () => {
   expect(await namesIn('/')).toEqual(expect.arrayContaining(['app', 'bin', 'etc', 'usr']))
   expect(await namesIn('/bin')).toContain('cat')
   const opening = async (path: string) => {
@@ -64,7 +64,7 @@ test('lists folders, and opens those that links lead to', async () => {
   await expect(namesIn('/nowhere')).rejects.toMatchObject({ code: 'engine.notFound' })
 })
 
-test('a file goes up and comes back as it was; one that is there is replaced only when asked', async () => {
+test('uploads and downloads a file unchanged, and replaces an existing file only on request', async () => {
   const bytes = Buffer.from([...Array(300_000).keys()].map((at) => at % 251))
   expect(await put('data.bin', bytes)).toEqual([])
   expect((await fetched('/app/data.bin')).bytes.equals(bytes)).toBe(true)
@@ -79,7 +79,7 @@ test('a file goes up and comes back as it was; one that is there is replaced onl
   )
 })
 
-test('a folder goes up with all below it', async () => {
+test('uploads a folder recursively', async () => {
   const files = ['site/index.html', 'site/css/main.css'].map((name) => ({ name, bytes: 1 }))
   const wish = { ...asked(), folder: '/app', files, replace: false }
   const { id } = await app.handlers.tasks.upload(wish, context)
@@ -89,19 +89,19 @@ test('a folder goes up with all below it', async () => {
   expect((await app.handlers.tasks.upload(wish, context)).existing).toEqual(['site'])
 })
 
-test('a folder comes as an archive', async () => {
+test('downloads a folder as a tar archive', async () => {
   const { name, bytes } = await fetched('/app/public')
   expect(name).toBe('public.tar')
   expect(bytes.toString('latin1')).toContain('public/index.html')
 })
 
-test('nothing is uploaded over a read-only connection', async () => {
+test('rejects uploads on a read-only connection', async () => {
   await app.handlers.connections.update({ id: connectionId, readOnly: true }, context)
   await expect(put('x', Buffer.from('x'))).rejects.toMatchObject({ code: 'connection.readOnly' })
   await app.handlers.connections.update({ id: connectionId, readOnly: false }, context)
 })
 
-test('tells processes and addresses', async () => {
+test('lists processes and addresses', async () => {
   const processes = await app.handlers.tasks.processes(asked(), context)
   expect(processes[0]).toMatchObject({ user: '1000', command: expect.stringContaining('server.js') })
   expect(await app.handlers.tasks.addresses(asked(), context)).toContainEqual({

@@ -1,4 +1,3 @@
-// What a config holds: shown, copied, saved as a file.
 import { Button } from '@mantine/core'
 import { IconDownload } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -50,29 +49,27 @@ export function ConfigContent({ connectionId, config }: ConfigContentProps) {
       {read.error !== null && (
         <ErrorNotice
           error={errorData(read.error)}
-          title={`What ${config.name} holds could not be read.`}
+          title={`The content of ${config.name} could not be read.`}
           onRetry={() => void read.refetch()}
         />
       )}
-      {read.isPending && <LoadingRows label="Reading" rows={4} />}
+      {read.isPending && <LoadingRows label="Loading" rows={4} />}
       {view !== null && (
         <pre className={classes.content} tabIndex={0} role="region" aria-label={`Content of ${config.name}`}>
           {view.shown}
-          {view.rest > 0 && `\n… ${formatBytes(view.rest)} more; download it to see all.`}
+          {view.rest > 0 && `\n… ${formatBytes(view.rest)} more. Download the config to see all of it.`}
         </pre>
       )}
     </Panel>
   )
 }
 
-// What a config holds, as text where it is one, else as a hex dump. Pure.
-
 export interface ConfigView {
   readonly bytes: Uint8Array<ArrayBuffer>
   readonly isText: boolean
   /** The text, or the first lines of a hex dump. */
   readonly shown: string
-  /** How many bytes are not shown. */
+  /** The number of bytes that are not shown. */
   readonly rest: number
 }
 
@@ -92,7 +89,7 @@ export function contentView(bytes: Uint8Array<ArrayBuffer>): ConfigView {
 }
 
 function asText(bytes: Uint8Array): string | null {
-  // A zero byte is in no text, though it decodes.
+  // A NUL byte is valid UTF-8 but indicates binary data.
   if (bytes.includes(0)) return null
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)

@@ -1,4 +1,3 @@
-// Creates a secret or config: its name, what it holds, its labels.
 import { Button, Collapse, Switch, TextInput } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
@@ -17,7 +16,7 @@ export interface CreateObjectDialogProps {
   readonly connectionId: string
   readonly kind: ObjectKind
   readonly control: DialogControl
-  /** Filled in at first, as where something waits for it. */
+  /** Prefills the name, for example when a stack needs an object that does not exist yet. */
   readonly name?: string | undefined
   readonly onCreated?: (() => void) | undefined
 }
@@ -59,7 +58,7 @@ export function CreateObjectDialog(props: CreateObjectDialogProps) {
             description={
               source === 'driver'
                 ? 'It cannot be changed later.'
-                : `It cannot be changed later; a rotation makes ${name || 'name'}_v2.`
+                : `It cannot be changed later. Rotating it creates ${name || 'name'}_v2.`
             }
             {...form.text('name')}
             error={
@@ -91,8 +90,8 @@ export function CreateObjectDialog(props: CreateObjectDialogProps) {
                 errors={labelErrors(pairs)}
               />
               <Switch
-                label="Fill in Go templates at the task"
-                description="As in {{ .Node.Hostname }} or {{ env “NAME” }}."
+                label="Expand Go templates for each task"
+                description="For example, {{ .Node.Hostname }} or {{ env “NAME” }}."
                 {...form.checkbox('template')}
               />
             </div>

@@ -1,4 +1,4 @@
-// One secret or config: who uses it and where, its versions, its labels, and for a config what it holds.
+// The detail page for a secret or config.
 import { Button } from '@mantine/core'
 import { IconRotate2, IconTrash } from '@tabler/icons-react'
 import { useMemo } from 'react'
@@ -56,7 +56,7 @@ function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
   )
   if (row !== undefined) return <Found key={row.object.id} connectionId={connection.id} row={row} />
   if (objects === null) {
-    return <DetailPage loading={`Reading ${name}`} error={error} errorTitle={`${name} could not be read.`} />
+    return <DetailPage loading={`Loading ${name}`} error={error} errorTitle={`${name} could not be read.`} />
   }
   return (
     <NotFound
@@ -64,7 +64,7 @@ function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
       reference={name}
       list={{ to: address.secrets(connection.id), name: 'secrets and configs' }}
     >
-      It may have been removed or rotated away meanwhile, or the address is mistyped.
+      It may have been removed or replaced by a rotation, or the URL may be wrong.
     </NotFound>
   )
 }
@@ -120,7 +120,7 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
               ),
           },
           {
-            label: 'Kept by',
+            label: 'Stored by',
             value: object.driver ?? (object.kind === 'secret' ? 'the swarm, encrypted' : 'the swarm'),
           },
           { label: 'Templates', value: object.templating ?? 'none' },
@@ -151,13 +151,13 @@ function Users({ connectionId, row: { object } }: PartProps) {
         rows={object.users}
         rowId={(user) => `${user.serviceId} ${user.target}`}
         overflow="break"
-        empty={`No service uses it. Give it to one with docker service update --${object.kind}-add ${object.name}, or name it in a stack file.`}
+        empty={`No service uses it. Add it to a service with docker service update --${object.kind}-add ${object.name}, or reference it in a stack file.`}
         columns={[
           {
             label: 'Service',
             render: (user) => <Link to={address.service(connectionId, user.service)}>{user.service}</Link>,
           },
-          { label: 'In the container', mono: true, render: (user) => pathInContainer(object.kind, user) },
+          { label: 'Container path', mono: true, render: (user) => pathInContainer(object.kind, user) },
           {
             label: 'Owner',
             mono: true,
@@ -170,7 +170,7 @@ function Users({ connectionId, row: { object } }: PartProps) {
   )
 }
 
-// Edits the labels of a secret or config, which are all that can be changed of one.
+// Labels are the only editable part of a secret or config.
 
 function ObjectLabels({ object }: { readonly object: SwarmObject }) {
   const act = useAct()
@@ -180,7 +180,7 @@ function ObjectLabels({ object }: { readonly object: SwarmObject }) {
   const labels = labelsOf(pairs)
   const isSame = sameLabels(labels, from)
   const isWrong = Object.keys(errors).length > 0
-  const unfit = isWrong ? 'A label is not right yet' : isSame ? 'Nothing is changed yet' : null
+  const unfit = isWrong ? 'Fix the invalid labels first' : isSame ? 'No changes to save' : null
   const save = () => {
     act(
       object.kind === 'secret'
@@ -214,8 +214,7 @@ function ObjectLabels({ object }: { readonly object: SwarmObject }) {
   )
 }
 
-// The versions of a secret or config: who uses which, and moving every service to one of them, as after a rotation that was
-// cut short.
+// Lists all versions and offers to move every service to one of them, such as after an interrupted rotation.
 
 export interface ObjectVersionsProps {
   readonly connectionId: string
@@ -230,8 +229,8 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
       {used.length > 1 && (
         <p className={classes.split}>
           <StatusWord status="warn">Services use {used.length} different versions.</StatusWord> A rotation was
-          cut short, or somebody changed a service. Move all of them to one version to end that, unless it is
-          meant so.
+          interrupted, or someone changed a service. Unless this is intentional, move all services to one
+          version.
         </p>
       )}
       <SimpleTable

@@ -1,4 +1,3 @@
-// Secrets and configs in one table: who uses what, which versions there are, which are left over.
 import { Button } from '@mantine/core'
 import { IconPlus, IconTrash } from '@tabler/icons-react'
 import { useMemo } from 'react'
@@ -25,7 +24,7 @@ const facets: readonly Facet<ObjectRow>[] = [
     of: ({ object }) => (object.kind === 'secret' ? 'Secrets' : 'Configs'),
     order: ['Secrets', 'Configs'],
   },
-  { id: 'use', label: 'Use', kind: 'menu', of: ({ object }) => (isUsed(object) ? 'in use' : 'unused') },
+  { id: 'use', label: 'Usage', kind: 'menu', of: ({ object }) => (isUsed(object) ? 'in use' : 'unused') },
   {
     id: 'versions',
     label: 'Version',
@@ -69,16 +68,16 @@ export function SecretsPage() {
 
       href={({ object }) => addressOf(connection.id, object)}
       bulk={bulk}
-      loading={objects === null ? 'Reading secrets and configs' : null}
+      loading={objects === null ? 'Loading secrets and configs' : null}
       create={<CreateButtons connectionId={connection.id} />}
       empty={
         <EmptyState
           title="No secrets or configs"
           action={<CreateButtons connectionId={connection.id} only="secret" />}
         >
-          The swarm hands a secret only to the containers that are given it: as a file, encrypted on its way
-          and at rest. A config is a file that everyone may read. Create one, then name it in a stack file or
-          a service.
+          A secret is a file that only the containers you choose can read. It is encrypted in transit and at
+          rest. A config is a file for non-sensitive data. Create one, then add it to a stack file or a
+          service.
         </EmptyState>
       }
     />

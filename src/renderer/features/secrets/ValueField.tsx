@@ -1,4 +1,4 @@
-// Where the value of a secret or config comes from: typed, a file, made at random, a plugin, or a version that is there.
+// Input for the value of a secret or config: text, a file, a random value, a plugin or an existing version.
 import {
   Button,
   FileInput,
@@ -31,7 +31,7 @@ export interface ValueFieldProps {
   readonly onChange: (part: Partial<ValueForm>) => void
   /** Versions to choose from instead of a new value. */
   readonly versions?: readonly SwarmObject[]
-  /** Whether a plugin may keep the value, as for a new secret. */
+  /** Offers a secret driver plugin as a source. Applies only to new secrets. */
   readonly mayHaveDriver?: boolean
 }
 
@@ -40,12 +40,12 @@ const words: Readonly<Record<ValueSource, string>> = {
   file: 'File',
   generated: 'Random',
   driver: 'Plugin',
-  version: 'A version that is there',
+  version: 'Existing version',
 }
 const alphabets = [
   { value: 'letters', label: 'Letters and digits' },
   { value: 'hex', label: 'Hexadecimal' },
-  { value: 'printable', label: 'Letters, digits, signs' },
+  { value: 'printable', label: 'Letters, digits and symbols' },
 ] as const
 
 export function ValueField({
@@ -66,12 +66,12 @@ export function ValueField({
     ...(versions.length > 0 ? (['version'] as const) : []),
   ]
   const error = 'error' in read && !read.isEmpty ? read.error : undefined
-  const limit = `Less than ${mostKib[kind]} KiB${kind === 'config' ? '; 500 KiB before Engine 23' : ''}.`
+  const limit = `Must be under ${mostKib[kind]} KiB${kind === 'config' ? ' (500 KiB before Docker Engine 23)' : ''}.`
   const trimmed = kind === 'secret' ? withoutLineEnd(form) : null
   const choose = (file: File | null) => {
     setUnread(null)
     if (file === null) return onChange({ file: null })
-    // What is far too large is not even read.
+    // Do not read a file that is far over the limit.
     if (file.size > mostKib[kind] * 1024 * 4)
       return onChange({ file: { name: file.name, bytes: file.size, base64: '' } })
     readFileValue(file).then(
@@ -84,7 +84,7 @@ export function ValueField({
       <Input.Wrapper label="Value" labelElement="div">
         <SegmentedControl
           fullWidth
-          aria-label="Where the value comes from"
+          aria-label="Value source"
           value={form.source}
           onChange={(value) => onChange({ source: sources.find((each) => each === value) ?? 'text' })}
           data={sources.map((value) => ({ value, label: words[value] }))}
@@ -94,7 +94,7 @@ export function ValueField({
         <>
           <Textarea
             aria-label="Value"
-            description={`${limit} Taken as it stands, with its last line break.`}
+            description={`${limit} Stored exactly as entered, including any trailing line break.`}
             className={`${classes.value} ${kind === 'secret' && !isShown ? classes.covered : ''}`}
             autosize
             minRows={3}
@@ -108,7 +108,7 @@ export function ValueField({
           />
           {kind === 'secret' && (
             <Switch
-              label="Show it"
+              label="Show value"
               checked={isShown}
               onChange={(event) => setShown(event.currentTarget.checked)}
             />
@@ -123,13 +123,13 @@ export function ValueField({
           onChange={choose}
           error={unread ?? error}
           clearable
-          clearButtonProps={{ 'aria-label': 'Take the file out' }}
+          clearButtonProps={{ 'aria-label': 'Clear file' }}
         />
       )}
       {trimmed !== null && (
         <p className={classes.lineEnd} role="status">
-          <StatusWord status="warn">It ends with a line break.</StatusWord>
-          <span>Most programs take that for part of the password.</span>
+          <StatusWord status="warn">The value ends with a line break.</StatusWord>
+          <span>Most programs treat it as part of the password.</span>
           <Button size="compact-xs" variant="default" onClick={() => onChange(trimmed)}>
             Remove the line break
           </Button>
@@ -158,7 +158,7 @@ export function ValueField({
       {form.source === 'driver' && (
         <TextInput
           label="Secret driver"
-          description="A plugin that every manager has, as in vault:latest. It is asked for the value by the secret’s name and labels."
+          description="A plugin installed on every manager, such as vault:latest. It looks up the value by the secret’s name and labels."
           value={form.driver}
           onChange={(event) => onChange({ driver: event.currentTarget.value })}
           error={error}
@@ -170,7 +170,7 @@ export function ValueField({
       {form.source === 'version' && (
         <Select
           label="Version"
-          description="To finish a rotation that was cut short, or to go back."
+          description="Use this to finish an interrupted rotation or to revert to an older version."
           data={versions.map(({ name }) => name)}
           value={form.version === '' ? null : form.version}
           allowDeselect={false}

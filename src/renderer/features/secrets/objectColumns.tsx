@@ -1,4 +1,3 @@
-// The columns of the table of secrets and configs.
 import { IconFileText, IconKey } from '@tabler/icons-react'
 import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { address } from '../../api/addresses.ts'
@@ -85,7 +84,7 @@ export function objectColumns(connectionId: string): readonly Column<ObjectRow>[
       align: 'right',
       priority: 2,
       sortBy: ({ object }) => object.bytes,
-      cell: ({ object }) => (object.bytes === null ? <Dash label="not told" /> : formatBytes(object.bytes)),
+      cell: ({ object }) => (object.bytes === null ? <Dash label="unknown" /> : formatBytes(object.bytes)),
     },
     {
       id: 'keeps',
@@ -95,7 +94,7 @@ export function objectColumns(connectionId: string): readonly Column<ObjectRow>[
       hidden: true,
       sortBy: ({ object }) => object.driver ?? object.templating,
       cell: ({ object }) =>
-        [object.driver, object.templating].filter(Boolean).join(', ') || <Dash label="the swarm itself" />,
+        [object.driver, object.templating].filter(Boolean).join(', ') || <Dash label="built-in" />,
     },
     {
       id: 'labels',

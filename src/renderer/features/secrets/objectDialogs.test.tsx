@@ -1,4 +1,3 @@
-// Secrets on the screen: versions that services are split between, a plugin that keeps the value, and no value kept by the page.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -44,7 +43,7 @@ const answers: Answers = {
 }
 
 describe('versions', () => {
-  it('say that services use different ones, as after a rotation that was cut short, and end that', async () => {
+  it('warn if services use different versions, and offer to move them to one version', async () => {
     const drawn = drawCluster(versions(secret('db_v2', 'web'), secret('db', 'api')), { answers })
     expect(screen.getByText('Services use 2 different versions.')).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
@@ -65,7 +64,7 @@ describe('versions', () => {
     )
   })
 
-  it('offer the way back only, where every service uses the newest', () => {
+  it('offer only older versions if every service uses the newest', () => {
     drawCluster(versions(secret('db_v2', 'web'), secret('db')), { answers })
     expect(screen.queryByText(/different versions/)).toBeNull()
     expect(screen.getAllByRole('button').map((each) => each.getAttribute('aria-label'))).toEqual([
@@ -83,7 +82,7 @@ describe('a new secret', () => {
     return { drawn, dialog }
   }
 
-  it('may be kept by a plugin, and has no value then', async () => {
+  it('can be stored by a plugin, in which case no value is sent', async () => {
     const { drawn, dialog } = await open()
     await userEvent.click(dialog.getByRole('radio', { name: 'Plugin' }))
     await userEvent.type(dialog.getByRole('textbox', { name: 'Secret driver' }), 'vault:latest')
@@ -97,7 +96,7 @@ describe('a new secret', () => {
     )
   })
 
-  it('leaves nothing of its value with the page', async () => {
+  it('does not leave its value in the page’s cache', async () => {
     const { drawn, dialog } = await open()
     await userEvent.type(dialog.getByRole('textbox', { name: 'Value' }), 'correct-horse')
     await userEvent.click(await dialog.findByRole('button', { name: 'Go on' }))

@@ -22,15 +22,15 @@ const object = (name: string, more: Partial<SwarmObject> = {}): SwarmObject => (
   ...more,
 })
 
-describe('the value of a form', () => {
-  it('is remembered without what it holds, unless it holds nothing secret', () => {
+describe('the value field', () => {
+  it('is masked for caching unless it contains nothing secret', () => {
     const typed = readValue('secret', { ...emptyValue, text: 'hush' })
     expect(typed).toEqual({ data: { from: 'text', text: 'hush' }, keptAs: { from: 'hidden' } })
     const made = readValue('secret', { ...emptyValue, source: 'generated', length: 40 })
     expect(made).toMatchObject({ keptAs: { from: 'generated', length: 40 } })
   })
 
-  it('loses the line break after a single line where that is wanted, and no other', () => {
+  it('trims a trailing line break only from a single-line value', () => {
     const of = (text: string) => withoutLineEnd({ ...emptyValue, text })
     expect(['hush\n', 'hush\r\n'].map(of)).toEqual([{ text: 'hush' }, { text: 'hush' }])
     expect(['hush', 'hush ', '-----BEGIN\nkey\n', '\n'].map(of)).toEqual([null, null, null, null])
@@ -38,10 +38,13 @@ describe('the value of a form', () => {
     expect(withoutLineEnd({ ...emptyValue, source: 'file', file })?.file?.base64).toBe(btoa('hush'))
   })
 
-  it('is not marked while nothing was given, and is where it is too much', () => {
+  it('shows no error while empty, and an error if the value is too large', () => {
     expect(readValue('secret', emptyValue)).toMatchObject({ isEmpty: true })
     const much = readValue('secret', { ...emptyValue, text: 'ü'.repeat(256 * 1024) })
-    expect(much).toEqual({ error: 'A secret holds less than 500 KiB; this is 512 KiB.', isEmpty: false })
+    expect(much).toEqual({
+      error: 'A secret must be smaller than 500 KiB. This one is 512 KiB.',
+      isEmpty: false,
+    })
     const file = { name: 'logo.png', bytes: 600 * 1024, base64: 'AA==' }
     expect(readValue('config', { ...emptyValue, source: 'file', file })).toHaveProperty('data')
     expect(readValue('secret', { ...emptyValue, source: 'file', file })).toHaveProperty('error')
@@ -49,12 +52,12 @@ describe('the value of a form', () => {
 })
 
 describe('versions in the table', () => {
-  it('belong together by kind and base name, the newest first', () => {
+  it('are grouped by kind and base name, newest first', () => {
     const rows = objectRows([object('db'), object('db_v3'), object('db_v2', { kind: 'config' })])
     expect(rows.map(versionWord)).toEqual(['older, 2 of 2', 'newest of 2', null])
   })
 
-  it('are not removed while a service uses one, nor two kinds at once', () => {
+  it('cannot be removed while in use, or if both secrets and configs are selected', () => {
     const file = { target: 'pw', uid: '', gid: '', mode: 292 }
     const user = { serviceId: '1', service: 'web', stack: null, ...file, paused: false }
     expect(removalUnfit([object('db', { users: [user] })])).toBe('db is used by web')
@@ -63,8 +66,8 @@ describe('versions in the table', () => {
   })
 })
 
-describe('what a config holds', () => {
-  it('is text where it is UTF-8 without zeros, else a hex dump', () => {
+describe('config content', () => {
+  it('is shown as text if it is UTF-8 without NUL bytes, and as a hex dump otherwise', () => {
     expect(configView(btoa('listen 80;\n'))).toMatchObject({ isText: true, shown: 'listen 80;\n', rest: 0 })
     const binary = configView(btoa('\u0000Az\u00ff'))
     expect(binary).toMatchObject({ isText: false, rest: 0 })

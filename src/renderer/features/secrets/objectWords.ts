@@ -1,15 +1,15 @@
-// Secrets and configs in words: their versions, where containers find them, and the actions on them. Pure.
+// Table rows, labels and available actions for secrets and configs.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { byVersion } from '../../../shared/swarm/objectVersion.ts'
 
 export interface ObjectRow {
   readonly object: SwarmObject
-  /** All versions of it, newest first; itself among them. */
+  /** All versions, including this one, newest first. */
   readonly versions: readonly SwarmObject[]
 }
 
-/** Each with its versions: those of the same kind whose names differ in the version alone. */
+/** Objects are versions of each other if they have the same kind and base name. */
 export function objectRows(objects: readonly SwarmObject[]): readonly ObjectRow[] {
   const families = new Map<string, SwarmObject[]>()
   for (const object of objects) {
@@ -23,7 +23,7 @@ export function objectRows(objects: readonly SwarmObject[]): readonly ObjectRow[
   }))
 }
 
-/** `newest of 3`, `2nd of 3`; null where there is one alone. */
+/** For example, `newest of 3` or `older, 2 of 3`. Null if there is only one version. */
 export function versionWord({ object, versions }: ObjectRow): string | null {
   if (versions.length < 2) return null
   const at = versions.indexOf(object)
@@ -32,12 +32,11 @@ export function versionWord({ object, versions }: ObjectRow): string | null {
 
 export const isUsed = ({ users }: SwarmObject): boolean => users.length > 0
 
-/** The services that use it, each once, in order. */
 export const servicesOf = ({ users }: SwarmObject): readonly string[] => [
   ...new Set(users.map(({ service }) => service)),
 ]
 
-/** `0444` */
+/** For example, `0444`. */
 export const modeWord = (mode: number | null): string =>
   mode === null ? '' : mode.toString(8).padStart(4, '0')
 
@@ -50,13 +49,11 @@ export function removalOf(objects: readonly SwarmObject[]): ActionInput | null {
     : { kind: 'config.remove', configs: names }
 }
 
-/** Why these cannot be removed; null: they can. */
 export function removalUnfit(objects: readonly SwarmObject[]): string | null {
-  if (new Set(objects.map(({ kind }) => kind)).size > 1) return 'Tick secrets or configs, not both'
+  if (new Set(objects.map(({ kind }) => kind)).size > 1) return 'Select either secrets or configs, not both'
   const used = objects.find(isUsed)
   return used === undefined ? null : `${used.name} is used by ${servicesOf(used).join(', ')}`
 }
 
-/** Why it cannot be rotated; null: it can. */
 export const rotationUnfit = ({ driver }: SwarmObject): string | null =>
-  driver === null ? null : `Its value is kept by the plugin ${driver}`
+  driver === null ? null : `Its value is stored by the plugin ${driver}`

@@ -18,7 +18,6 @@ export const openCreate = (
     <CreateObjectDialog connectionId={connectionId} kind={kind} control={control} {...wanted} />
   ))
 
-/** @param versions all of it, newest first. @param to the one to move every service to, instead of making another */
 export const openRotate = (
   connectionId: string,
   object: SwarmObject,
@@ -39,14 +38,12 @@ export const openRotate = (
     560,
   )
 
-// Rotates a secret or config: the new value, how many old versions stay, and who moves, before anything is done.
-
 interface RotateDialogProps {
   readonly connectionId: string
   readonly object: SwarmObject
-  /** All of it, newest first. */
+  /** Newest first. */
   readonly versions: readonly SwarmObject[]
-  /** The one that is there and that every service is to use; a new one is made where left out. */
+  /** An existing version to move every service to. If omitted, a new version is created. */
   readonly to?: SwarmObject | undefined
   readonly control: DialogControl
 }
@@ -91,9 +88,9 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
       />
       <NumberInput
         label="Old versions to keep"
-        description="The newest of them, to go back to. What is older is removed once no service uses it."
+        description="The most recent versions are kept for rollbacks. Older ones are removed once no service uses them."
         {...form.field('keep')}
-        error={form.errors['keep'] && 'Between 0 and 50.'}
+        error={form.errors['keep'] && 'Enter a number from 0 to 50.'}
         min={0}
         max={50}
         clampBehavior="none"

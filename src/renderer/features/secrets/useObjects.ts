@@ -1,4 +1,4 @@
-// The secrets and configs of the cluster at hand, kept live while somebody looks.
+// Subscribes to a cluster's secrets and configs.
 import { useCallback, useMemo } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatest } from '../../api/useLatest.ts'
 
 export interface Objects {
-  /** null until both are read. */
+  /** Null until both lists have loaded. */
   readonly objects: readonly SwarmObject[] | null
   readonly error: AppErrorData | null
 }

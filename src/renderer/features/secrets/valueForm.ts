@@ -1,4 +1,4 @@
-// What a form holds as the value of a secret or config, what it means, and what is wrong with it. Pure.
+// Form state and validation for the value of a secret or config.
 import { assertNever } from '../../../shared/errors.ts'
 import type { ObjectData } from '../../../shared/actions/secrets.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
@@ -8,13 +8,12 @@ export type ValueSource = 'text' | 'file' | 'generated' | 'driver' | 'version'
 export interface ValueForm {
   readonly source: ValueSource
   readonly text: string
-  /** The chosen file, read. */
   readonly file: { readonly name: string; readonly bytes: number; readonly base64: string } | null
   readonly length: string | number
   readonly alphabet: 'letters' | 'hex' | 'printable'
-  /** The plugin that knows the value. */
+  /** The name of the plugin that provides the value. */
   readonly driver: string
-  /** A version that is there. */
+  /** The name of an existing version. */
   readonly version: string
 }
 
@@ -28,26 +27,26 @@ export const emptyValue: ValueForm = {
   version: '',
 }
 
-/** What the swarm takes, in KiB; less than that. */
+/** Swarm's limits. A value must be strictly smaller. */
 export const mostKib: Readonly<Record<ObjectKind, number>> = { secret: 500, config: 1000 }
 
 export type ReadValue =
   | { readonly data: ObjectData; readonly keptAs: ObjectData; readonly driver?: string }
-  /** `isEmpty`: nothing was given yet, which is no fault to mark. */
+  /** `isEmpty` means that nothing was entered yet, so the error should not be shown. */
   | { readonly error: string; readonly isEmpty: boolean }
 
-/** `keptAs`: the same without the value, for what is remembered of a question. */
+/** `keptAs` is `data` without the sensitive value, which makes it safe to cache with a preview request. */
 export function readValue(kind: ObjectKind, form: ValueForm): ReadValue {
   const tooMuch = (bytes: number): ReadValue | null =>
     bytes < mostKib[kind] * 1024
       ? null
       : {
-          error: `A ${kind} holds less than ${mostKib[kind]} KiB; this is ${Math.ceil(bytes / 1024)} KiB.`,
+          error: `A ${kind} must be smaller than ${mostKib[kind]} KiB. This one is ${Math.ceil(bytes / 1024)} KiB.`,
           isEmpty: false,
         }
   switch (form.source) {
     case 'text': {
-      if (form.text === '') return { error: `Enter what the ${kind} is to hold.`, isEmpty: true }
+      if (form.text === '') return { error: `Enter a value for the ${kind}.`, isEmpty: true }
       const over = tooMuch(new TextEncoder().encode(form.text).length)
       return over ?? { data: { from: 'text', text: form.text }, keptAs: { from: 'hidden' } }
     }
@@ -60,13 +59,13 @@ export function readValue(kind: ObjectKind, form: ValueForm): ReadValue {
     case 'generated': {
       const length = Number(form.length)
       if (!Number.isInteger(length) || length < 8 || length > 1024)
-        return { error: 'Between 8 and 1024 characters.', isEmpty: false }
+        return { error: 'Enter a length from 8 to 1024 characters.', isEmpty: false }
       const data = { from: 'generated', length, alphabet: form.alphabet } as const
       return { data, keptAs: data }
     }
     case 'driver': {
       const driver = form.driver.trim()
-      if (driver === '') return { error: 'Name the plugin.', isEmpty: true }
+      if (driver === '') return { error: 'Enter the plugin name.', isEmpty: true }
       return { data: { from: 'hidden' }, keptAs: { from: 'hidden' }, driver }
     }
     case 'version': {
@@ -79,7 +78,7 @@ export function readValue(kind: ObjectKind, form: ValueForm): ReadValue {
   }
 }
 
-/** The same without the line break at the end of a single line; null where there is none. Keys of several lines need theirs. */
+/** Returns null if there is nothing to trim. Multiline values, such as keys, need their final line break. */
 export function withoutLineEnd({ source, text, file }: ValueForm): Partial<ValueForm> | null {
   const single = /^[^\r\n]+(?=\r?\n$)/
   if (source === 'text') {
@@ -91,7 +90,6 @@ export function withoutLineEnd({ source, text, file }: ValueForm): Partial<Value
   return line === undefined ? null : { file: { ...file, bytes: line.length, base64: btoa(line) } }
 }
 
-/** The bytes of a file as base64. */
 export async function readFileValue(file: File): Promise<NonNullable<ValueForm['file']>> {
   const bytes = new Uint8Array(await file.arrayBuffer())
   let binary = ''

@@ -1,4 +1,4 @@
-// The latest exits of a crash loop, each with the last lines that its task wrote.
+// The latest exits in a crash loop, each with the task's last log lines.
 import { UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -21,7 +21,7 @@ const lastLines = 5
 
 export interface LatestExitsProps {
   readonly service: Service
-  /** All that the engine remembers of it. */
+  /** Includes stopped tasks. */
   readonly tasks: readonly Task[]
 }
 
@@ -48,7 +48,7 @@ interface ExitProps {
 function Exit({ task, service, isOpenAtFirst }: ExitProps) {
   const { connection, nodesById } = useCluster()
   const [isOpen, setOpen] = useState(isOpenAtFirst)
-  // Where nobody saw it run, its restart delay and the start of its container are part of the time.
+  // If the start was not observed, the duration also includes the restart delay and container startup.
   const ran = Date.parse(task.since) - Date.parse(task.startedAt ?? task.createdAt)
   const seconds = formatSeconds(Math.max(1, Math.round(ran / 1000)))
   const Chevron = isOpen ? IconChevronDown : IconChevronRight
@@ -78,13 +78,12 @@ function Exit({ task, service, isOpenAtFirst }: ExitProps) {
 interface LastLinesProps {
   readonly taskId: string
   readonly connectionId: string
-  /** The whole log. */
   readonly logs: string
 }
 
 function LastLines({ taskId, connectionId, logs }: LastLinesProps) {
   const { client } = useApi()
-  // What a task wrote before it ended does not change.
+  // The logs of a stopped task never change.
   const { data: lines, error } = useQuery({
     queryKey: [...keys.connection(connectionId), 'lastLines', taskId],
     staleTime: Infinity,
@@ -99,10 +98,14 @@ function LastLines({ taskId, connectionId, logs }: LastLinesProps) {
     },
   })
   if (error !== null)
-    return <p className={classes.lines}>Its log cannot be read: {errorData(error).message}</p>
-  if (lines === undefined) return <p className={classes.lines}>Reading its last lines…</p>
+    return <p className={classes.lines}>Could not load the logs: {errorData(error).message}</p>
+  if (lines === undefined) return <p className={classes.lines}>Loading logs…</p>
   if (lines.length === 0)
-    return <p className={classes.lines}>It wrote nothing, or its log was removed with it.</p>
+    return (
+      <p className={classes.lines}>
+        The task produced no output, or its logs were removed with its container.
+      </p>
+    )
   return (
     <p className={classes.lines}>
       {lines.join('\n')} <Link to={logs}>Log</Link>

@@ -1,4 +1,4 @@
-// The output of several services together, in time order; the address names them.
+// Merges the logs of several services in chronological order. The selection is stored in the URL.
 import { MultiSelect } from '@mantine/core'
 import { useMemo } from 'react'
 import { useSearchParams } from 'react-router'
@@ -10,7 +10,7 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import classes from './LogsPage.module.css'
 
-/** So many fit into one request. */
+/** The limit for one log request. */
 const most = 40
 
 export function LogsPage() {
@@ -42,7 +42,7 @@ export function LogsPage() {
       }
     >
       {chosen.length === 0 ? (
-        <EmptyState title="No services chosen">Choose services to read their logs together.</EmptyState>
+        <EmptyState title="No services selected">Select services to view their combined logs.</EmptyState>
       ) : (
         <Together ids={chosen.map((service) => service.id).join(' ')} />
       )}

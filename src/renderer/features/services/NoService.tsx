@@ -1,4 +1,3 @@
-// An address that names no service.
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { NotFound } from '../../ui/NotFound.tsx'

@@ -1,4 +1,4 @@
-// Nodes against rules: passes are thin checks, failures pills, amber where the node fails nothing else.
+// A table of nodes and placement rules. A failure is amber if it is the only rule that the node fails.
 import { IconCheck, IconX } from '@tabler/icons-react'
 import { Link } from 'react-router'
 import type { PlacementTable } from '../../../shared/swarm/placementTable.ts'
@@ -8,7 +8,7 @@ import { formatPlural } from '../../ui/format.ts'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import classes from './ServiceReason.module.css'
 
-/** The nearest nodes tell why; a hundred that fail the same rule do not tell more. */
+/** The closest matches are listed first. More nodes that fail the same rules would add no information. */
 const mostRows = 12
 
 export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
@@ -53,7 +53,7 @@ export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
         ]}
       />
       {left > 0 && (
-        <p className={classes.more}>{formatPlural(left, 'more node')} fail as many rules or more</p>
+        <p className={classes.more}>{formatPlural(left, 'more node')} with at least as many failed rules</p>
       )}
     </div>
   )

@@ -1,4 +1,3 @@
-// Published ports as links: where a browser can open them, and on which node.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -7,7 +6,7 @@ import { connection, node, service, task } from '../../../testing/renderer/apiFi
 import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { PortLinks } from './PortLinks.tsx'
 
-it('lead to a ready node, which they name; what no browser opens stays text', () => {
+it('links to a ready node, and shows ports that a browser cannot open as text', () => {
   const nodes = [
     node({ id: 'a', hostname: 'node1', address: '10.0.0.1', state: 'down' }),
     node({ id: 'b', hostname: 'node2', address: '10.0.0.2' }),
@@ -31,7 +30,7 @@ it('lead to a ready node, which they name; what no browser opens stays text', ()
   expect(screen.getByRole('main')).toHaveTextContent('web node2:8080 to 80/tcp, ingress')
 })
 
-it('offer a port forward if the cluster is behind a jump host', async () => {
+it('offers a port forward if the cluster is behind a jump host', async () => {
   const web = service({
     ports: [80, 81].map((target) => ({ published: 8000 + target, target, protocol: 'tcp', mode: 'ingress' })),
   })

@@ -1,4 +1,4 @@
-// The published ports of services; those that a browser can open are links to a node.
+// Lists published ports. Ports that a browser can open are rendered as links to a node.
 import { Anchor } from '@mantine/core'
 import { Fragment } from 'react'
 import type { PublishedPort, Service } from '../../../shared/model/service.ts'
@@ -10,7 +10,7 @@ import { portSentence } from './serviceWords.ts'
 
 export interface PortLinksProps {
   readonly services: readonly Pick<Service, 'id' | 'name' | 'ports'>[]
-  /** What stands before each port, where there are several services. */
+  /** Returns a prefix for each port, for lists that cover several services. */
   readonly nameOf?: (service: Pick<Service, 'name'>) => string
 }
 
@@ -24,7 +24,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
   const ports = services.flatMap((service) => {
     const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')
     const runsOn = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
-    // Nobody is at the made-up addresses of a demo.
+    // The demo's addresses are fictional, so they get no links.
     const at = (port: PublishedPort) => (connection.demo ? null : portAddress(port, nodes, runsOn))
     return service.ports.map((port) => ({ service, running, port, at: at(port) }))
   })

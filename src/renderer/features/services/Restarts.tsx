@@ -1,4 +1,4 @@
-// How often something was restarted without being told to; none is not worth a figure.
+// The number of unplanned restarts. Zero is shown as a dash.
 import { Dash } from '../../ui/Dash.tsx'
 
 export interface RestartsProps {

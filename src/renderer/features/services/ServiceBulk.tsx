@@ -1,4 +1,3 @@
-// What can be done with several services at once.
 import { Button } from '@mantine/core'
 import {
   IconArchive,

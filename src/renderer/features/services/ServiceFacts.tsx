@@ -1,4 +1,3 @@
-// The facts of a service in one strip.
 import { Link } from 'react-router'
 import { isJob, type Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'

@@ -1,4 +1,3 @@
-// The title row of a service with what can be done.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import {
   IconArchive,
@@ -51,7 +50,7 @@ export function ServiceHead({ service, connectionId }: ServiceHeadProps) {
   const press = useServiceKeys()
   usePageKeys(['l', 's', 't', 'r', 'e'], (key) => press(key, service))
   const { status, word } = serviceStatus(service)
-  // How long it has been so, where that is known.
+  // When the current status began, if known.
   const since = service.crashLoop?.since ?? (status === 'busy' ? service.update.startedAt : null)
   return (
     <DetailHead
@@ -125,7 +124,7 @@ function MoreActions({ service, connectionId }: ServiceHeadProps) {
           leftSection={<IconFileExport size={15} stroke={1.6} aria-hidden />}
           onClick={() => openExport({ connectionId, service: service.name })}
         >
-          As stack file…
+          Export as stack file…
         </Menu.Item>
         {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
         <Menu.Item

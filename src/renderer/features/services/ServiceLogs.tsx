@@ -1,4 +1,4 @@
-// The output of a service, or of one of its tasks where the address names one.
+// Shows a service's logs, or one task's logs if the URL has a `task` parameter.
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
 import { useSearchParams } from 'react-router'

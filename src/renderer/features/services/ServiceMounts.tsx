@@ -1,4 +1,3 @@
-// What a service mounts, each to be taken out, and one more to be put in.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -12,9 +11,9 @@ import classes from './ServicePage.module.css'
 
 export interface ServiceMountsProps {
   readonly connectionId: string
-  /** By name. */
+  /** The service name. */
   readonly service: string
-  /** What `services.inspect` answered. */
+  /** The response of `services.inspect`. */
   readonly raw: unknown
 }
 
@@ -45,14 +44,14 @@ export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps
                   ) : (
                     (Source ?? '')
                   )}
-                  {` ${mountWords(Type, Source)}${ReadOnly === true ? ', to read only' : ''}`}
+                  {` ${mountWords(Type, Source)}${ReadOnly === true ? ', read-only' : ''}`}
                 </span>
               </span>
               <DisabledReason reason={blocked}>
                 <Button
                   size="xs"
                   variant="default"
-                  aria-label={`Take ${target} out`}
+                  aria-label={`Unmount ${target}`}
                   onClick={() => act({ kind: 'volume.unmount', service, target })}
                 >
                   Unmount…
@@ -72,7 +71,7 @@ export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps
 }
 
 function mountWords(type: string | null | undefined, source: string | null | undefined): string {
-  if (type === 'bind') return 'a folder of the node'
-  if (type === 'tmpfs') return 'memory'
-  return (type ?? 'volume') === 'volume' ? (source ? 'a volume' : 'a volume without a name') : (type ?? '')
+  if (type === 'bind') return 'bind mount'
+  if (type === 'tmpfs') return 'tmpfs (in memory)'
+  return (type ?? 'volume') === 'volume' ? (source ? 'volume' : 'anonymous volume') : (type ?? '')
 }

@@ -1,4 +1,3 @@
-// One service: its status with the reason, what can be done, its tasks, logs, settings and spec.
 import { useState } from 'react'
 import { useParams } from 'react-router'
 import { databaseIn } from '../../../shared/databases/databaseRecord.ts'

@@ -1,4 +1,4 @@
-// Beside the list of services in a wide window: what the marked one is, why it is not well, its tasks and its figures.
+// The side pane that shows the selected service next to the list in wide windows.
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'

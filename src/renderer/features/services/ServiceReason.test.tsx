@@ -1,4 +1,3 @@
-// Why a service is unwell, with what only its ended container tells.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -17,7 +16,7 @@ const looping = (plain: string) =>
 const failed = (error: string) => task({ state: 'failed', phase: 'failed', exitCode: 137, error })
 const noLines = { 'logs.read': () => [] }
 
-it('says that the memory limit killed it, and offers a higher one', async () => {
+it('reports an out-of-memory kill and suggests a higher limit', async () => {
   const container = { State: { OOMKilled: true }, HostConfig: { Memory: 256 * mib } }
   drawCluster(
     <ServiceReason
@@ -30,7 +29,7 @@ it('says that the memory limit killed it, and offers a higher one', async () => 
   expect(screen.getByText('Raise its memory limit to 512 MiB')).toBeVisible()
 })
 
-it('shows what its health check said last', async () => {
+it('shows the output of the last health check', async () => {
   const log = [{ ExitCode: 7, Output: 'connection refused\n' }]
   const container = { State: { OOMKilled: false, Health: { Log: log } }, HostConfig: { Memory: 0 } }
   const unhealthy = failed('task: non-zero exit (137): dockerexec: unhealthy container')
@@ -40,12 +39,12 @@ it('shows what its health check said last', async () => {
   expect(await screen.findByText('Last health check, exit 7: connection refused')).toBeVisible()
 })
 
-it('is one line beside logs and settings, until the user asks what helps', async () => {
+it('shows a single line while collapsed, and suggested fixes once expanded', async () => {
   drawCluster(<ServiceReason service={looping('exits with code 1')} tasks={[]} isFolded />, {
     answers: noLines,
   })
   expect(screen.getByText('exits with code 1')).toBeVisible()
   expect(screen.queryByText('Stop it for now')).toBeNull()
-  await userEvent.click(screen.getByRole('button', { name: 'What helps?' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Show details' }))
   expect(screen.getByText('Stop it for now')).toBeVisible()
 })

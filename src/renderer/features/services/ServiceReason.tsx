@@ -1,5 +1,5 @@
-// Why a service does not run as specified: in plain words, with the engine's own text, the nodes and rules that keep a task from
-// being placed, or the latest exits of a crash loop, and beside them what would help.
+// Explains why a service is not running as specified. Shows a summary, Docker's own message, failed placement
+// rules or recent exits, and suggested fixes.
 import { Button, UnstyledButton } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { Link } from 'react-router'
@@ -21,9 +21,9 @@ import classes from './ServiceReason.module.css'
 
 export interface ServiceReasonProps {
   readonly service: Service
-  /** All that the engine remembers of it; null until they are read. */
+  /** Includes stopped tasks. Null while loading. */
   readonly tasks: readonly Task[] | null
-  /** Only its first line until the user asks for more: the page shows something else. */
+  /** Shows only the summary line until the user expands it. */
   readonly isFolded?: boolean
 }
 
@@ -31,7 +31,7 @@ export function ServiceReason({ service, tasks, isFolded = false }: ServiceReaso
   const [isOpen, setOpen] = useState(!isFolded)
   const picture = useCluster()
   const { reason } = service
-  // A global service has no task that waits: it gets none where it does not fit.
+  // A global service has no pending tasks, because Swarm creates none for ineligible nodes.
   const isUnplaced =
     service.health === 'stopped' ||
     (picture.tasksByService.get(service.id) ?? []).some(
@@ -66,7 +66,7 @@ export function ServiceReason({ service, tasks, isFolded = false }: ServiceReaso
         {plain}
         {isFolded && (
           <UnstyledButton className={classes.fold} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            {isOpen ? 'Fold' : 'What helps?'}
+            {isOpen ? 'Hide details' : 'Show details'}
           </UnstyledButton>
         )}
       </p>
@@ -80,7 +80,7 @@ export function ServiceReason({ service, tasks, isFolded = false }: ServiceReaso
           </div>
           {remedies.length > 0 && (
             <div className={classes.help}>
-              <h2>{placement === null ? 'What would help' : 'What would place it'}</h2>
+              <h2>{placement === null ? 'Suggested fixes' : 'How to get it scheduled'}</h2>
               <ul>
                 {remedies.map((remedy, index) => (
                   <Remedy key={remedy.title} remedy={remedy} isFirst={index === 0} />
@@ -136,7 +136,7 @@ function placeOf(connectionId: string, { open, name }: Place): string {
   return address.service(connectionId, name, open === 'logs' ? 'logs' : undefined)
 }
 
-/** Without a placement to explain: what the finding says, then what stops the trouble for now. */
+/** Suggestions for problems other than placement: fix the cause, roll back, or stop the service. */
 function remediesFor(
   service: Service,
   tasks: readonly Task[] | null,
@@ -156,7 +156,7 @@ function remediesFor(
       ? []
       : [
           {
-            title: 'Go back to the previous version',
+            title: 'Roll back to the previous version',
             detail: 'Its tasks restart with the settings and image from before the last update.',
             button: { label: 'Roll back…', does: action },
           },
@@ -165,7 +165,7 @@ function remediesFor(
       ? [
           {
             title: 'Stop it for now',
-            detail: 'Scale to 0. Its settings and volumes stay.',
+            detail: 'Scale to 0. Its settings and volumes are kept.',
             button: {
               label: 'Scale to 0…',
               does: { kind: 'service.scale', service: name, replicas: 0, from: mode.replicas } as const,
@@ -176,7 +176,7 @@ function remediesFor(
   ]
 }
 
-/** A process that ended says why in its log; all else is a setting. */
+/** If the process exited, its logs should have the cause. Any other failure points to a setting. */
 function whereItIsFixed(name: string, tasks: readonly Task[] | null): PlacementRemedy['button'] {
   const last = (tasks ?? [])
     .filter(({ phase }) => phase === 'failed')

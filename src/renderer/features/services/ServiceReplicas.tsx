@@ -1,4 +1,4 @@
-// How much of a service runs: a bar, or for a job how much is done.
+// A replica bar, or the number of completions for a job.
 import type { Service } from '../../../shared/model/service.ts'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 

@@ -1,4 +1,4 @@
-// What a service is asked to be: the fields of its spec, grouped, in words.
+// A read-only, grouped view of a service's spec.
 import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -28,7 +28,7 @@ export function ServiceSettings({ connectionId, service }: ServiceSettingsProps)
       />
     )
   }
-  if (query.data === undefined) return <LoadingRows label="Reading settings" rows={6} />
+  if (query.data === undefined) return <LoadingRows label="Loading settings" rows={6} />
   const nameOfNetwork = (target: string): string =>
     networks.find((each) => each.id === target)?.name ?? target
   return (

@@ -1,4 +1,4 @@
-// The engine's own object, as it answers it.
+// The raw output of `docker service inspect`.
 import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'

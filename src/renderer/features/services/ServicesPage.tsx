@@ -1,4 +1,3 @@
-// All services of the cluster in one table.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
@@ -54,7 +53,7 @@ export function ServicesPage() {
       create={<CreateService connectionId={connection.id} />}
       empty={
         <EmptyState title="No services yet" action={<CreateService connectionId={connection.id} />}>
-          A service runs an image as one or more tasks and keeps them running, on whichever node fits.
+          A service runs an image as one or more tasks and keeps them running on any eligible node.
         </EmptyState>
       }
     />

@@ -10,12 +10,12 @@ import { pastTasks } from './taskOrder.ts'
 
 export interface TaskTableProps {
   readonly label: string
-  /** null: not read yet. */
+  /** Null while loading. */
   readonly tasks: readonly Task[] | null
   readonly withEnded: boolean
-  /** What the page is already about, so that its column is left out. */
+  /** The subject of the page. Its column is omitted. */
   readonly of: 'service' | 'node'
-  /** What it means that there are none now: a title and a sentence. */
+  /** The title and description of the empty state. */
   readonly nothing?: readonly [string, string]
 }
 
@@ -23,7 +23,7 @@ const idOf = (task: Task): string => task.id
 const nameOf = (task: Task): string => task.name
 const byState = { column: 'state', descending: false } as const
 const none: readonly Task[] = []
-const usual = ['No tasks', 'Nothing runs here now.'] as const
+const usual = ['No tasks', 'No tasks are currently running.'] as const
 
 export function TaskTable({ label, tasks, withEnded, of, nothing = usual }: TaskTableProps) {
   const { connection, nodesById, servicesById } = useCluster()
@@ -48,10 +48,10 @@ export function TaskTable({ label, tasks, withEnded, of, nothing = usual }: Task
       rowName={nameOf}
       defaultSort={byState}
       quiet={(task) => past.has(task.id)}
-      loading={tasks === null ? 'Reading tasks' : null}
+      loading={tasks === null ? 'Loading tasks' : null}
       empty={
         <EmptyState title={withEnded ? 'No tasks' : nothing[0]}>
-          {withEnded ? 'The engine remembers no task here.' : nothing[1]}
+          {withEnded ? 'The task history is empty.' : nothing[1]}
         </EmptyState>
       }
     />

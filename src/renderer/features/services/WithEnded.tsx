@@ -1,4 +1,4 @@
-// Whether tasks that are over are listed too. Stands at the right end of a row of tabs.
+// Sits at the right end of a tab bar.
 import { Checkbox } from '@mantine/core'
 import classes from './WithEnded.module.css'
 
@@ -10,8 +10,8 @@ export interface WithEndedProps {
 export function WithEnded({ checked, onChange }: WithEndedProps) {
   return (
     <Checkbox
-      className={classes.ended}
-      label="With ended tasks"
+      className={classes.toggle}
+      label="Show stopped tasks"
       checked={checked}
       onChange={(event) => onChange(event.currentTarget.checked)}
     />

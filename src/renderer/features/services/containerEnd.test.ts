@@ -1,4 +1,3 @@
-// Which memory limit is proposed for a service that is killed at its own.
 import { expect, it } from 'vitest'
 import { raiseLimit } from './containerEnd.ts'
 
@@ -8,7 +7,7 @@ const room = [
   { name: 'node1', free: 100 * mib },
 ]
 
-it('is what its tasks used while they had more, and says who has room', () => {
+it('suggests a limit based on peak usage, and lists nodes with enough memory', () => {
   const memory = [
     { name: '', values: [1900 * mib] },
     { name: 'pdf.1', values: [null, 812 * mib, 250 * mib] },
@@ -16,15 +15,15 @@ it('is what its tasks used while they had more, and says who has room', () => {
   const { title, detail, button } = raiseLimit('pdf', 256 * mib, memory, room)
   expect([title, detail]).toEqual([
     'Raise its memory limit to 1 GiB',
-    'A task used up to 812 MiB in the last 30 days. node6 (4 GiB free) has room.',
+    'A task used up to 812 MiB in the last 30 days. node6 (4 GiB free) has enough memory.',
   ])
   expect(button.does).toMatchObject({ changes: [{ from: 256 * mib, to: 1024 * mib }] })
 })
 
-it('is twice as much where nothing else is known', () => {
+it('suggests double the limit if there is no usage history', () => {
   const { title, detail } = raiseLimit('pdf', 64 * mib, [], [])
   expect([title, detail]).toEqual([
     'Raise its memory limit to 128 MiB',
-    'How much it needs is not known: it never had more.',
+    'Its actual requirement is unknown, because it has not run with a higher limit.',
   ])
 })

@@ -1,5 +1,5 @@
-// How the latest container of an unwell service ended: killed at its memory limit, and which limit would do, or by its health
-// check, and what that printed.
+// Inspects the last failed container of a service. Suggests a higher memory limit after an out-of-memory kill,
+// or returns the output of a failed health check.
 import { useQuery } from '@tanstack/react-query'
 import { z } from 'zod'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
@@ -12,7 +12,6 @@ import { useFigures, type Figures } from '../../api/figures.ts'
 import { keys, metricsQuery } from '../../api/queries.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
 
-/** As the engine tells of a container. */
 const endedContainer = z.object({
   State: z.object({
     OOMKilled: z.boolean().default(false),
@@ -24,13 +23,13 @@ const endedContainer = z.object({
 })
 
 export interface ContainerEnd {
-  /** Its memory limit, where that ended it. */
+  /** Set if the container was killed for exceeding its memory limit. */
   readonly memory: { readonly limit: number; readonly remedy: PlacementRemedy } | null
-  /** What its health check printed last, where that ended it, as in `exit 1: connection refused`. */
+  /** The last output if the container failed its health check, such as `exit 1: connection refused`. */
   readonly healthCheck: string | null
 }
 
-/** Of the latest task that was killed or found unhealthy; the task itself says neither. */
+/** The task object reports neither out-of-memory kills nor health check output, so this inspects the container. */
 export function useContainerEnd(service: Service, tasks: readonly Task[] | null): ContainerEnd {
   const client = useClient()
   const connectionId = useConnectionId()
@@ -73,7 +72,7 @@ interface Room {
   readonly free: number
 }
 
-/** The nodes by their free memory, the most first. */
+/** Sorted by free memory, descending. */
 const roomOn = (figures: Figures, names: ReadonlyMap<string, string>): readonly Room[] =>
   [...figures.nodes.values()]
     .flatMap(({ nodeId, memoryTotal, memoryUsed }) =>
@@ -85,7 +84,7 @@ const roomOn = (figures: Figures, names: ReadonlyMap<string, string>): readonly 
 
 const mib = 2 ** 20
 
-/** @param memory what was recorded of its tasks: more than the limit where that was higher before */
+/** @param memory the tasks' recorded usage, which can exceed `limit` if the limit used to be higher */
 export function raiseLimit(
   service: string,
   limit: number,
@@ -103,13 +102,13 @@ export function raiseLimit(
   const fitting = room.filter(({ free }) => free > next).slice(0, 2)
   const need = isKnown
     ? `A task used up to ${formatBytes(peak)} in the last 30 days.`
-    : 'How much it needs is not known: it never had more.'
+    : 'Its actual requirement is unknown, because it has not run with a higher limit.'
   const free =
     room.length === 0
       ? ''
       : fitting.length === 0
         ? ' No node has that much free memory.'
-        : ` ${formatList(fitting.map((each) => `${each.name} (${formatBytes(each.free)} free)`))} ${fitting.length === 1 ? 'has' : 'have'} room.`
+        : ` ${formatList(fitting.map((each) => `${each.name} (${formatBytes(each.free)} free)`))} ${fitting.length === 1 ? 'has' : 'have'} enough memory.`
   return {
     title: `Raise its memory limit to ${formatBytes(next)}`,
     detail: `${need}${free}`,

@@ -16,7 +16,7 @@ import { ServiceReplicas } from './ServiceReplicas.tsx'
 import { modeWord, portList, unscalable } from './serviceWords.ts'
 import classes from './ServicesPage.module.css'
 
-/** The order of statuses in facets and when sorting: what needs a look first. */
+/** The order for filters and sorting. Statuses that need attention come first. */
 export const statusOrder = [
   'Down',
   'Crash looping',
@@ -33,9 +33,9 @@ export const statusOrder = [
 const itself = (service: Service): readonly Service[] => [service]
 
 /**
- * @param withStack false within a stack
- * @param settled what the columns of measured figures sort by
- * @param onScale left out: the number of replicas is no button
+ * @param withStack false on a stack's own page
+ * @param settled the metrics snapshot that the usage columns sort by
+ * @param onScale if omitted, the replica count is not clickable
  */
 export function serviceColumns(
   connectionId: string,
@@ -161,7 +161,7 @@ export function serviceColumns(
   return withStack ? columns : columns.filter((column) => column.id !== 'stack')
 }
 
-/** The second line of a service that is not well. */
+/** The explanation shown below the row of an unhealthy service. */
 export function serviceReason(connectionId: string, service: Service): RowReason | null {
   const { status } = serviceStatus(service)
   if (service.reason === null || (status !== 'warn' && status !== 'bad' && status !== 'hold')) return null

@@ -1,4 +1,4 @@
-// What services can be narrowed down by.
+// Filters for the service list.
 import type { ReactNode } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -21,7 +21,7 @@ const nodesOfTasks = remembered((tasks: readonly Task[], nodes: ClusterPicture['
   return [...names]
 })
 
-/** Status, stack, node and mode. A service is on a node where one of its tasks runs or starts there. */
+/** A service matches a node if one of its tasks is running or starting there. */
 export function serviceFacets({
   tasksByService,
   nodesById,

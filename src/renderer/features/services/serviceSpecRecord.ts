@@ -1,5 +1,5 @@
-// The fields of a service's spec that the settings view shows, read tolerantly: whatever is not there, or is not what it
-// should be, is simply not shown. Field names are the Engine API's (ServiceSpec of GET /services/{id}).
+// A lenient schema for the settings view: missing or malformed fields are not shown. Field names match the
+// Engine API's ServiceSpec.
 import { z } from 'zod'
 
 const maybe = <S extends z.ZodType>(schema: S) => schema.nullish().catch(undefined)
@@ -26,7 +26,7 @@ const containerSpec = z.object({
   Healthcheck: maybe(z.object({ Test: texts })),
 })
 
-/** GET /services/{id}, as far as the settings view reads it. Never fails: an odd answer gives an empty record. */
+/** Parses GET /services/{id}. Never throws: an unexpected response yields an empty record. */
 export const serviceSpecRecord = z
   .object({
     Spec: maybe(

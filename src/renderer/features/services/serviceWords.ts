@@ -1,9 +1,9 @@
-// A service's mode, ports and possible actions in words.
+// Display text and default actions for a service.
 import { assertNever } from '../../../shared/errors.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { PublishedPort, Service, ServiceMode } from '../../../shared/model/service.ts'
 
-/** One word for the column: `replicas`, `global`, `job`. */
+/** The short form, for table columns. */
 export function modeWord(mode: ServiceMode): 'replicas' | 'global' | 'job' {
   switch (mode.kind) {
     case 'replicated':
@@ -18,7 +18,7 @@ export function modeWord(mode: ServiceMode): 'replicas' | 'global' | 'job' {
   }
 }
 
-/** The mode in a sentence's words, for the fact strip. */
+/** The long form, for the detail page. */
 export function modeSentence(mode: ServiceMode): string {
   switch (mode.kind) {
     case 'replicated':
@@ -26,7 +26,7 @@ export function modeSentence(mode: ServiceMode): string {
     case 'global':
       return 'Global, one task on each node'
     case 'replicated-job':
-      return `Job, ${mode.total} in all, ${mode.concurrent} at a time`
+      return `Job, ${mode.total} in total, ${mode.concurrent} at a time`
     case 'global-job':
       return 'Job, once on each node'
     default:
@@ -34,23 +34,21 @@ export function modeSentence(mode: ServiceMode): string {
   }
 }
 
-/** `80, 443`: the published ports, for the column. Empty where none is published. */
+/** For example, `80, 443`. Empty if no ports are published. */
 export const portList = (ports: readonly PublishedPort[]): string =>
   [...new Set(ports.flatMap((port) => port.published ?? []))].join(', ')
 
-/** `9200 to 9200/tcp, ingress`. */
+/** For example, `9200 to 9200/tcp, ingress`. */
 export const portSentence = (port: PublishedPort): string =>
   `${port.published ?? 'a free port'} to ${port.target}/${port.protocol}, ${port.mode}`
 
-/** Why it cannot be scaled; null where it can. */
 export const unscalable = (service: Pick<Service, 'mode'>): string | null =>
   service.mode.kind === 'replicated' ? null : 'Only replicated services can be scaled'
 
-/** Why it cannot be rolled back; null where it can. */
 export const noRollback = (service: Pick<Service, 'canRollBack'>): string | null =>
-  service.canRollBack ? null : 'There is no previous version to go back to'
+  service.canRollBack ? null : 'There is no previous version to roll back to'
 
-/** Scaling, from what stands on the screen. */
+/** `from` is the displayed count, so a concurrent change is detected as a conflict. */
 export const scaleOf = (service: Service): ActionInput => {
   const replicas = service.mode.kind === 'replicated' ? service.mode.replicas : 0
   return { kind: 'service.scale', service: service.name, replicas, from: replicas }

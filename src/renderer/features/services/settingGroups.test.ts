@@ -27,22 +27,22 @@ const read = (raw: unknown) =>
   )
 
 describe('settingGroups', () => {
-  it('says what is set, in words', () => {
+  it('formats the configured settings', () => {
     expect(read(spec)).toMatchObject({
       Container: { Image: ['nginx:1.27'] },
       Environment: { Variables: ['A=1'] },
       'Health check': { Check: 'turned off' },
       Resources: { 'CPU limit': '0.5 cores', 'Memory limit': '256 MiB' },
-      Placement: { Constraints: ['node.role==worker'], 'At most per node': '1' },
+      Placement: { Constraints: ['node.role==worker'], 'Max per node': '1' },
       'Networks and ports': { Networks: ['front, as web'] },
-      Update: { 'Pause between': '10s', Order: 'New starts first' },
+      Update: { 'Pause between': '10s', Order: 'Start first' },
       Labels: { Service: ['tier=front'] },
     })
   })
-  it('leaves out groups of which nothing is set', () => expect(read(spec)).not.toHaveProperty('Logging'))
-  it('shows the rest where one field is not what it should be', () => {
+  it('omits empty groups', () => expect(read(spec)).not.toHaveProperty('Logging'))
+  it('skips a malformed field and shows the rest', () => {
     const odd = { Spec: { TaskTemplate: { ContainerSpec: { Image: 7, Env: ['A=1'] } } } }
     expect(read(odd)).toEqual({ Environment: { Variables: ['A=1'] } })
   })
-  it('shows nothing of an answer that is no service', () => expect(read('gone')).toEqual({}))
+  it('returns nothing for an invalid response', () => expect(read('gone')).toEqual({}))
 })

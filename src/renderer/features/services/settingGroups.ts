@@ -1,4 +1,4 @@
-// A service's spec as groups of labelled values, for reading. Only what is set is shown; mounts stand in ServiceMounts.
+// Groups the settings that a service spec defines for display. Mounts are shown by ServiceMounts.
 import { at, textOf } from '../../../shared/util/json.ts'
 import { isSameValue } from '../../../shared/services/serviceSettings.ts'
 import { kinds } from '../../../shared/services/settingKinds.ts'
@@ -7,7 +7,7 @@ import { serviceSpecRecord, type ServiceSpecRecord } from './serviceSpecRecord.t
 
 export interface Setting {
   readonly label: string
-  /** One value in words, or a list of literal lines. */
+  /** A formatted value, or a list of lines to show verbatim. */
   readonly value: string | readonly string[]
 }
 export interface SettingGroup {
@@ -16,8 +16,8 @@ export interface SettingGroup {
 }
 
 /**
- * @param raw what `services.inspect` answered
- * @param nameOfNetwork the name of a network by its id (or the id itself)
+ * @param raw the response of `services.inspect`
+ * @param nameOfNetwork resolves a network ID to its name, falling back to the ID
  */
 export function settingGroups(
   raw: unknown,
@@ -54,7 +54,7 @@ export function settingGroups(
   return groups.filter((group) => group.settings.length > 0)
 }
 
-/** Of the table of settings, where the spec says it. */
+/** Returns an empty list if the spec does not set this field. */
 function settingOf(spec: unknown, field: SingleField): readonly Setting[] {
   const row = rowOf(field)
   const value = at(spec, ...row.at)
@@ -73,7 +73,7 @@ function settingOf(spec: unknown, field: SingleField): readonly Setting[] {
 const template = (record: ServiceSpecRecord) => record.Spec?.TaskTemplate
 const container = (record: ServiceSpecRecord) => template(record)?.ContainerSpec
 
-/** What no form changes. */
+/** Container settings that the form cannot edit. */
 function containerSettings(record: ServiceSpecRecord): readonly Setting[] {
   const spec = container(record)
   return [
@@ -136,7 +136,7 @@ function networkSettings(
       ),
     ),
     ...linesOf(
-      'Virtual addresses',
+      'Virtual IPs',
       record.Endpoint?.VirtualIPs?.flatMap((each) =>
         each.Addr ? `${each.Addr} in ${nameOfNetwork(each.NetworkID ?? '')}` : [],
       ),
@@ -144,7 +144,7 @@ function networkSettings(
   ]
 }
 
-/** What Swarmdeck keeps for itself at a service; the spec shows it. */
+/** Swarmdeck's own labels are hidden here, but are visible on the Spec tab. */
 const ownLabels = 'swarmdeck.'
 
 function labelSettings(record: ServiceSpecRecord): readonly Setting[] {

@@ -1,4 +1,3 @@
-// The columns of a table of tasks.
 import { IconFileText } from '@tabler/icons-react'
 import type { TasksOf } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -24,11 +23,11 @@ import classes from './TaskTable.module.css'
 
 export interface TaskColumnsInput extends Pick<ClusterPicture, 'nodesById' | 'servicesById'> {
   readonly connectionId: string
-  /** The ids of tasks that are over. */
+  /** IDs of stopped tasks that have been replaced. */
   readonly past: ReadonlySet<string>
-  /** What the page is already about, so that its column is left out. */
+  /** The subject of the page. Its column is omitted. */
   readonly of: 'service' | 'node'
-  /** What the columns of measured figures sort by, and of what these are. */
+  /** The metrics snapshot that the usage columns sort by. `tasksOf` is the service or node that it covers. */
   readonly settled: SettledFigures
   readonly tasksOf: TasksOf | null
 }
@@ -39,7 +38,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
     const service = servicesById.get(task.serviceId)?.name ?? task.serviceId
     return `${address.service(connectionId, service, 'logs')}?task=${encodeURIComponent(task.id)}`
   }
-  // The address of a present task stays good for the one that replaces it.
+  // A current task is linked by slot, so the URL still works after the task is replaced.
   const pageOf = (task: Task): string =>
     address.task(
       connectionId,

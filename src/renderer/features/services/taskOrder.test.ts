@@ -16,8 +16,8 @@ const attempt = (id: string, slot: number | null, phase: Task['phase'], minute: 
     since: at(minute),
   })
 
-describe('pastTasks', () => {
-  it('counts ended tasks that have a successor in their slot', () => {
+describe('findReplacedTasks', () => {
+  it('finds stopped tasks that have a successor in their slot', () => {
     const tasks = [
       attempt('old', 1, 'failed', 1),
       attempt('new', 1, 'running', 2),
@@ -25,24 +25,24 @@ describe('pastTasks', () => {
     ]
     expect(pastTasks(tasks)).toEqual(new Set(['old']))
   })
-  it('keeps the last attempt in sight where nothing replaced it', () => {
+  it('treats the last attempt as current if nothing replaced it', () => {
     expect(pastTasks([attempt('first', 1, 'failed', 1), attempt('last', 1, 'failed', 2)])).toEqual(
       new Set(['first']),
     )
   })
-  it('keeps one in sight that may still run on a node that is down, also where it was replaced', () => {
+  it('treats a task on a down node as current, even if it was replaced', () => {
     const lost = { ...attempt('lost', 1, 'ended', 1), state: 'running' } as const
     expect(pastTasks([lost, attempt('new', 1, 'running', 2)]).size).toBe(0)
-    expect(taskReason(lost)).toBe('May still run: its node is down')
+    expect(taskReason(lost)).toBe('May still be running: its node is down')
   })
-  it('goes by node for global services', () => {
+  it('groups the tasks of a global service by node', () => {
     const tasks = [attempt('a', null, 'ended', 1, 'n1'), attempt('b', null, 'running', 2, 'n2')]
     expect(pastTasks(tasks).size).toBe(0)
   })
 })
 
 describe('the order of tasks', () => {
-  it('puts what needs a look first and the past last, newest first', () => {
+  it('puts tasks that need attention first, and replaced tasks last with the newest on top', () => {
     const tasks = [
       attempt('running', 1, 'running', 5),
       attempt('older', 1, 'ended', 1),
@@ -57,13 +57,13 @@ describe('the order of tasks', () => {
 
 describe('taskReason', () => {
   const ended = { error: null, exitCode: null, message: '', phase: 'failed', state: 'failed' } as const
-  it('is the engine’s own text, with the exit code where the text has none', () => {
+  it('returns Docker’s error, adding the exit code if it is missing', () => {
     expect(taskReason({ ...ended, error: 'task: non-zero exit (137)', exitCode: 137 })).toBe(
       'task: non-zero exit (137)',
     )
     expect(taskReason({ ...ended, error: 'OOM', exitCode: 137 })).toBe('Exit 137: OOM')
   })
-  it('says nothing of a task that runs', () => {
+  it('returns null for a running task', () => {
     expect(taskReason({ ...ended, phase: 'running', message: 'started', exitCode: 0 })).toBeNull()
   })
 })

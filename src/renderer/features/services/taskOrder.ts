@@ -1,4 +1,4 @@
-// Which tasks are past, and the order in which a service's tasks are read: what needs a look, what runs, what was.
+// Separates current tasks from replaced ones, and sorts them for display.
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import { mayStillRun, type Task, type TaskPhase } from '../../../shared/model/task.ts'
 
@@ -14,14 +14,14 @@ const rank: Readonly<Record<TaskPhase, number>> = {
 const isEnded = (task: Task): boolean =>
   task.phase === 'ended' || task.phase === 'failed' || task.phase === 'complete'
 
-/** Where a task stands: present ones by what needs a look, then the past ones, the newest first. */
+/** Current tasks come first, ordered by urgency. Replaced tasks follow, newest first. */
 export function taskRank(task: Task, past: ReadonlySet<string>): number {
   return past.has(task.id) ? 1e14 - Date.parse(task.since) : rank[task.phase]
 }
 
 /**
- * The ids of tasks that are over and have a successor: every ended one but the newest of its slot (or, for a global
- * service, of its node). So a replica that failed and was not replaced still counts as present, as does one whose node is down.
+ * Returns the IDs of all stopped tasks except the newest in each slot (or on each node, for a global service).
+ * A failed task with no replacement still counts as current, and so does a task whose node is down.
  */
 export function pastTasks(tasks: readonly Task[]): ReadonlySet<string> {
   const newest = new Map<string, Task>()
@@ -37,7 +37,7 @@ export function pastTasks(tasks: readonly Task[]): ReadonlySet<string> {
   )
 }
 
-/** Ids of the nodes that left the swarm and are still listed. */
+/** IDs of the nodes that left the swarm and are still listed. */
 export const leftNodes = (health: ClusterHealth | null): ReadonlySet<string> =>
   new Set(
     [...(health?.reasons ?? []), ...(health?.ongoing ?? [])].flatMap(({ kind, link }) =>
@@ -46,8 +46,8 @@ export const leftNodes = (health: ClusterHealth | null): ReadonlySet<string> =>
   )
 
 /**
- * The tasks, with those of nodes that left the swarm as ended: their containers went with that, though the last that is known
- * of them is that they run.
+ * A node's containers are removed when it leaves the swarm, but the last reported state of its tasks is still
+ * `running`.
  */
 export function withLeftNodes(tasks: readonly Task[], health: ClusterHealth | null): readonly Task[] {
   const left = leftNodes(health)
@@ -60,7 +60,7 @@ export function withLeftNodes(tasks: readonly Task[], health: ClusterHealth | nu
 const replicaKey = (task: Task): string =>
   `${task.serviceId} ${task.slot === null ? `node ${task.nodeId ?? ''}` : `slot ${task.slot}`}`
 
-/** A live task is newer than an ended one; else the one created later. */
+/** An active task always counts as newer than a stopped one. */
 function isNewer(task: Task, known: Task): boolean {
   if (isEnded(task) !== isEnded(known)) return !isEnded(task)
   return Date.parse(task.createdAt) > Date.parse(known.createdAt)

@@ -1,15 +1,15 @@
-// Why a task is not running, in the engine's own text where there is one.
+// Explains why a task is not running, using Docker's own message if there is one.
 import type { Service } from '../../../shared/model/service.ts'
 import { mayStillRun, type Task } from '../../../shared/model/task.ts'
 
-/** What SwarmKit says of a task that waits for its restart delay, or for its turn in an update. */
+/** SwarmKit's message for a task that is waiting for its restart delay or for its turn in an update. */
 const readyToStart = 'prepared'
 
-/** null where there is nothing to say: it runs, or it was simply replaced. */
+/** Returns null if the task is running or was replaced normally. */
 export function taskReason(
   task: Pick<Task, 'error' | 'exitCode' | 'message' | 'phase' | 'state'>,
 ): string | null {
-  if (mayStillRun(task)) return 'May still run: its node is down'
+  if (mayStillRun(task)) return 'May still be running: its node is down'
   const exit = task.exitCode !== null && task.exitCode !== 0 ? `Exit ${task.exitCode}` : null
   if (task.error !== null && task.error !== '') {
     return exit === null || task.error.includes(String(task.exitCode)) ? task.error : `${exit}: ${task.error}`
@@ -20,7 +20,7 @@ export function taskReason(
   return null
 }
 
-/** Of a task that began without the data of the one before it, as in `Began with an empty volume; the data is on node3`. */
+/** Explains that a task started without its predecessor's data. Returns null for all other tasks. */
 export function dataReason(
   { id }: Pick<Task, 'id'>,
   service: Pick<Service, 'withoutData'> | undefined,
@@ -29,5 +29,5 @@ export function dataReason(
   const apart = service?.withoutData.find(({ task }) => task === id)
   if (apart === undefined) return null
   const where = nodes.get(apart.node)?.hostname ?? apart.node
-  return `Began with ${apart.empty ? 'an empty volume' : 'old data'}; the data is on ${where}`
+  return `Started with ${apart.empty ? 'an empty volume' : 'old data'}; the data is on ${where}`
 }

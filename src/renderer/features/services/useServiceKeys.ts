@@ -1,4 +1,4 @@
-// What single keys do with a service, in its row and on its page; frame/shortcuts.ts lists them.
+// Single-key shortcuts for a service, in the list and on its page. They are listed in frame/shortcuts.ts.
 import { useCallback } from 'react'
 import { useNavigate } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'

@@ -1,4 +1,4 @@
-// The tasks of one service, ended ones too, live while somebody looks at them.
+// Subscribes to a service's tasks, including stopped ones.
 import { useEffect, useMemo, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -8,14 +8,14 @@ import { followStream } from '../../api/followStream.ts'
 import { withLeftNodes } from './taskOrder.ts'
 
 export interface ServiceTasks {
-  /** null until the first answer. */
+  /** Null while loading. */
   readonly tasks: readonly Task[] | null
   readonly error: AppErrorData | null
 }
 
 const nothing: ServiceTasks = { tasks: null, error: null }
 
-/** Follows `services.watchTasks`; after a loss it opens again by itself. The caller is keyed by the service. */
+/** Resubscribes after a lost connection. Key the calling component by service ID to reset the state. */
 export function useServiceTasks(connectionId: string, serviceId: string): ServiceTasks {
   const api = useApi()
   const [state, setState] = useState(nothing)

@@ -1,4 +1,4 @@
-// What a file in a container holds, as text or the beginning of a hex dump.
+// Shows a container file as text, or as a truncated hex dump if it is binary.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -12,14 +12,14 @@ import { contentView } from '../secrets/ConfigContent.tsx'
 import { fetchFile } from './transfer.ts'
 import classes from './Tasks.module.css'
 
-/** Larger ones are only downloaded. */
+/** Larger files can only be downloaded. */
 const mostShown = 2 * 2 ** 20
 
 export interface FileViewProps {
   readonly connectionId: string
   readonly taskId: string
   readonly path: string
-  /** null: not known before it is read. */
+  /** Null if the size is not known in advance. */
   readonly bytes: number | null
   readonly onDownload: () => void
   readonly onClose: () => void
@@ -59,11 +59,11 @@ export function FileView({ connectionId, taskId, path, bytes, onDownload, onClos
           onRetry={() => void refetch()}
         />
       )}
-      {!isLarge && error === null && data === undefined && <LoadingRows label={`Reading ${path}`} rows={6} />}
+      {!isLarge && error === null && data === undefined && <LoadingRows label={`Loading ${path}`} rows={6} />}
       {data && (
         <pre className={classes.content} tabIndex={0} role="region" aria-label={`Content of ${path}`}>
           {data.shown === '' ? 'Empty file' : data.shown}
-          {data.rest > 0 && `\n… ${formatBytes(data.rest)} more; download it to see all.`}
+          {data.rest > 0 && `\n… ${formatBytes(data.rest)} more. Download the file to see all of it.`}
         </pre>
       )}
       <div className={classes.viewFoot}>

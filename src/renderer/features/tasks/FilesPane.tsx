@@ -1,4 +1,4 @@
-// The files in a task's container: looked through, shown, downloaded, uploaded.
+// A file browser for a task's container, with downloads and uploads.
 import { ActionIcon, Button, Menu, TextInput, Tooltip } from '@mantine/core'
 import { useFileDialog } from '@mantine/hooks'
 import { IconArrowUp, IconDownload, IconFile, IconFolder, IconLink, IconUpload } from '@tabler/icons-react'
@@ -52,7 +52,7 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
   const [search, setSearch] = useSearchParams()
   const path = tidyPath(search.get('path') ?? '/')
   const open = (to: string) => setSearch({ path: tidyPath(to) })
-  // It is for one folder only.
+  // The filter is stored with its path, so it does not apply to other folders.
   const [filters, setFilters] = useState({ path, text: '' })
   const filter = filters.path === path ? filters.text : ''
   const { data, error, refetch } = useQuery({
@@ -171,11 +171,11 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
           rowName={nameOf}
 
           onOpen={deeds.open}
-          loading={data === undefined ? `Reading ${path}` : null}
+          loading={data === undefined ? `Loading ${path}` : null}
           empty={
             typed === '' ? (
               <EmptyState title="Empty folder">
-                {blocked === null ? 'Drop files or folders here to upload them.' : `${path} holds nothing.`}
+                {blocked === null ? 'Drop files or folders here to upload them.' : `${path} is empty.`}
               </EmptyState>
             ) : (
               <EmptyState title="No match">{`Nothing in ${path} has “${filter.trim()}” in its name.`}</EmptyState>
@@ -190,7 +190,6 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
 const folderKey = (connectionId: string, taskId: string, path: string) =>
   [...keys.connection(connectionId), 'files', taskId, path] as const
 
-/** The folder at hand; another one can be typed. */
 function PathField({ path, onOpen }: { readonly path: string; readonly onOpen: (path: string) => void }) {
   const [typed, setTyped] = useState(path)
   const submit = (event: FormEvent) => {
@@ -223,7 +222,7 @@ function FilesError({ error, path, task, onRetry }: FilesErrorProps) {
   if (error.details?.['containerGone'] === true)
     return <EmptyState title="No files">{`${error.message} Its files were removed with it.`}</EmptyState>
   return (
-    <LoadError error={error} errorTitle={`${path} of ${task.name} could not be read.`} onRetry={onRetry} />
+    <LoadError error={error} errorTitle={`${path} in ${task.name} could not be read.`} onRetry={onRetry} />
   )
 }
 
@@ -240,7 +239,7 @@ function useDownload(connectionId: string, { id, name }: Task): (path: string) =
   )
 }
 
-/** Asks before it replaces anything. */
+/** Asks for confirmation before replacing existing files. */
 function useUpload(
   connectionId: string,
   task: Task,
@@ -252,13 +251,9 @@ function useUpload(
     const [first] = tops
     if (first === undefined) return
     if (files.length > mostFiles)
-      throw new AppError(
-        'input.invalid',
-        `More than ${formatCount(mostFiles)} files cannot be uploaded at once.`,
-        {
-          hint: 'Pack them as an archive, and unpack that in a terminal.',
-        },
-      )
+      throw new AppError('input.invalid', `A single upload is limited to ${formatCount(mostFiles)} files.`, {
+        hint: 'Upload them as an archive, then extract it in a terminal.',
+      })
     const title = `Uploading ${tops.length === 1 ? first : formatPlural(files.length, 'file')}`
     const asked = { connectionId, task: task.id, folder, replace }
     const existing = await showTransfer(title, (signal, onProgress) =>
@@ -266,12 +261,14 @@ function useUpload(
     )
     void queryClient.invalidateQueries({ queryKey: folderKey(connectionId, task.id, folder) })
     if (existing === null || existing.length === 0) return
-    const names = existing.length > 4 ? `${existing.length} of them` : formatList(existing)
+    const names = existing.length > 4 ? `${existing.length} items` : formatList(existing)
     const isFolder = files.some(({ name }) => name.includes('/') && existing.includes(topOf(name)))
     openDialog(`Replace ${isFolder ? 'files in ' : ''}${names}?`, (control) => (
       <ConfirmForm
-        intro={`${existing.length === 1 ? 'It is' : 'They are'} already in ${folder} of ${task.name}. ${
-          isFolder ? 'Files of the same names are replaced, all others stay.' : 'Owner and rights stay.'
+        intro={`${existing.length === 1 ? 'It already exists' : 'They already exist'} in ${folder} in ${task.name}. ${
+          isFolder
+            ? 'Files with the same names are replaced. All others are kept.'
+            : 'Ownership and permissions are preserved.'
         }`}
         confirm={existing.length === 1 && !isFolder ? 'Replace file' : 'Replace files'}
         destructive
@@ -332,7 +329,7 @@ const columnsWith = ({ open, download }: Deeds): readonly Column<ContainerFile>[
   },
   {
     id: 'rights',
-    label: 'Rights',
+    label: 'Permissions',
     width: 100,
     priority: 1,
     cell: (file) => <span className={classes.mono}>{rightsOf(file)}</span>,

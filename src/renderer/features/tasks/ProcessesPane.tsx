@@ -1,4 +1,3 @@
-// What runs in a task's container, the busiest first.
 import { useMemo } from 'react'
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 import { UnknownValue } from '../../ui/Dash.tsx'
@@ -16,7 +15,7 @@ const busiestFirst = { column: 'cpu', descending: true } as const
 const none: readonly ContainerProcess[] = []
 
 export interface ProcessesPaneProps {
-  /** The task's. */
+  /** The task name. */
   readonly name: string
   readonly processes: Processes
 }
@@ -35,8 +34,8 @@ export function ProcessesPane({ name, processes }: ProcessesPaneProps) {
           rowId={idOf}
           rowName={nameOf}
           defaultSort={busiestFirst}
-          loading={list === null ? 'Reading processes' : null}
-          empty={<EmptyState title="No processes">Nothing runs in this container.</EmptyState>}
+          loading={list === null ? 'Loading processes' : null}
+          empty={<EmptyState title="No processes">Nothing is running in this container.</EmptyState>}
         />
       )}
     </>
@@ -69,9 +68,9 @@ const columnsWith = (loads: Processes['loads']): readonly Column<ContainerProces
     cell: ({ pid }) => {
       const load = loads.get(pid) ?? null
       return load === null ? (
-        <UnknownValue reason="The node’s ps does not tell it." />
+        <UnknownValue reason="The ps command on this node does not report this value." />
       ) : (
-        `${load < 10 ? load.toFixed(1) : Math.round(load)} %`
+        `${load < 10 ? load.toFixed(1) : Math.round(load)}%`
       )
     },
   },
@@ -83,7 +82,7 @@ const columnsWith = (loads: Processes['loads']): readonly Column<ContainerProces
     sortBy: ({ memoryBytes }) => memoryBytes,
     cell: ({ memoryBytes }) =>
       memoryBytes === null ? (
-        <UnknownValue reason="The node’s ps does not tell it." />
+        <UnknownValue reason="The ps command on this node does not report this value." />
       ) : (
         formatBytes(memoryBytes)
       ),
@@ -99,7 +98,7 @@ const columnsWith = (loads: Processes['loads']): readonly Column<ContainerProces
   },
   {
     id: 'elapsed',
-    label: 'Runs for',
+    label: 'Uptime',
     width: 100,
     align: 'right',
     priority: 1,

@@ -1,4 +1,4 @@
-// The facts of a task in one strip, with what it uses now and in the last 15 minutes.
+// A task's key details, with its current resource usage and a 15-minute trend.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import type { Task } from '../../../shared/model/task.ts'
@@ -68,7 +68,7 @@ export function TaskFacts({ connectionId, task }: TaskFactsProps) {
             ]),
         ...(task.phase === 'running'
           ? (['cpu', 'memory'] as const).map((of) => ({
-              label: of === 'cpu' ? 'CPU, cores' : 'Memory',
+              label: of === 'cpu' ? 'CPU (cores)' : 'Memory',
               value: (
                 <span className={classes.load}>
                   <Trend connectionId={connectionId} task={task} of={of} />
@@ -88,7 +88,7 @@ interface NetworkAddress {
 }
 const none: readonly NetworkAddress[] = []
 
-/** They stay as long as the task does. */
+/** A task's addresses never change, so they are fetched once. */
 function useAddresses(connectionId: string, { id, containerId }: Task): readonly NetworkAddress[] {
   const client = useClient()
   const { data = none } = useQuery({
@@ -100,7 +100,7 @@ function useAddresses(connectionId: string, { id, containerId }: Task): readonly
   return data
 }
 
-/** A replaced task goes on with the line of its slot. */
+/** Series are keyed by task name, so a replacement task continues the series of its slot. */
 function Trend({ connectionId, task, of }: TaskFactsProps & { readonly of: 'cpu' | 'memory' }) {
   const { data } = useQuery(
     metricsQuery(useClient(), connectionId, { kind: 'service', id: task.serviceId }, '15m'),
@@ -108,7 +108,7 @@ function Trend({ connectionId, task, of }: TaskFactsProps & { readonly of: 'cpu'
   const values = data?.[of].find(({ name }) => name === task.name)?.values ?? []
   const known = values.filter((value) => value !== null)
   const highest = Math.max(...known)
-  // One reading makes no line.
+  // A line needs at least two points.
   if (known.length < 2 || highest === 0) return null
   const last = Math.max(1, values.length - 1)
   return (

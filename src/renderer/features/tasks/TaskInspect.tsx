@@ -1,4 +1,4 @@
-// The engine's own objects of a task: the manager's of the task, its node's of the container.
+// Raw `docker inspect` output for a task (from a manager) or its container (from the node).
 import { SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'

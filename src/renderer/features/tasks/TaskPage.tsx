@@ -1,4 +1,3 @@
-// One task: how it is, what can be done, its logs, a terminal, its processes, files, figures, history and the engine's own object.
 import { Button } from '@mantine/core'
 import { IconPlugConnected, IconRefresh } from '@tabler/icons-react'
 import { useMemo } from 'react'
@@ -71,7 +70,7 @@ function Found({ service, reference, connectionId }: FoundProps) {
   useTerminalOnPage()
   const task = taskAt(tasks ?? live, reference)
   if (task !== null) return <Detail service={service} task={task} tasks={tasks} connectionId={connectionId} />
-  if (tasks === null && error === null) return <LoadingRows label="Reading the task" rows={8} />
+  if (tasks === null && error === null) return <LoadingRows label="Loading task" rows={8} />
   return (
     <EmptyState title={`${service.name} has no such task`}>
       Swarm keeps only the latest tasks of each replica.{' '}
@@ -83,7 +82,7 @@ function Found({ service, reference, connectionId }: FoundProps) {
 interface DetailProps {
   readonly service: Service
   readonly task: Task
-  /** All that the engine remembers of the service; null: not read yet. */
+  /** All of the service's tasks, including stopped ones. Null while loading. */
   readonly tasks: readonly Task[] | null
   readonly connectionId: string
 }
@@ -226,14 +225,16 @@ function Head({ service, task, connectionId }: HeadProps) {
 
 function unreplaceable(service: Service, task: Task): string | null {
   if (task.phase !== 'running') return 'This task is not running'
-  return service.restart === 'none' ? 'Swarm starts no other task: the restart condition is none' : null
+  return service.restart === 'none'
+    ? 'Swarm would not start a new task, because the restart condition is none'
+    : null
 }
 
 interface TroubleProps extends HeadProps {
   readonly inSlot: readonly Task[] | null
 }
 
-/** Why it does not run, and who runs in its place. */
+/** Explains why the task is not running, and links to its replacement. */
 function Trouble({ service, task, inSlot, connectionId }: TroubleProps) {
   const nodes = useClusterSelect(({ nodesById }) => nodesById)
   const reason = taskReason(task) ?? dataReason(task, service, nodes)
@@ -241,19 +242,19 @@ function Trouble({ service, task, inSlot, connectionId }: TroubleProps) {
   const isReplaced = present !== null && present.id !== task.id
   if (reason === null && !isReplaced) return null
   return (
-    <p className={classes.trouble} data-status={taskStatus(task).status}>
+    <p className={classes.notice} data-status={taskStatus(task).status}>
       {reason !== null && <span>{reason}</span>}{' '}
       {isReplaced && (
         <span className={typography.muted}>
-          Another task has taken its place.{' '}
-          <Link to={address.task(connectionId, service.name, placeOf(task))}>Show the present one</Link>
+          This task has been replaced.{' '}
+          <Link to={address.task(connectionId, service.name, placeOf(task))}>Show the current task</Link>
         </span>
       )}
     </p>
   )
 }
 
-/** What prints the same as the tab; containers are known on their own node only. */
+/** The equivalent Docker command for a tab. Container commands work only on the task's node. */
 const commandsOf = (
   tab: 'processes' | 'inspect',
   { id, containerId }: Task,
@@ -266,11 +267,11 @@ const commandsOf = (
 interface TaskHistoryProps {
   readonly service: Service
   readonly name: string
-  /** Of this slot; null: not read yet. */
+  /** The tasks in this slot. Null while loading. */
   readonly tasks: readonly Task[] | null
 }
 
-/** The tasks that ran in one slot, the newest first, and what those that ended by themselves wrote last. */
+/** The tasks that ran in one slot, newest first, plus the last log lines of those that exited. */
 function TaskHistory({ service, name, tasks }: TaskHistoryProps) {
   const hasExits = useMemo(() => tasks?.some(({ phase }) => phase === 'failed') ?? false, [tasks])
   return (

@@ -1,4 +1,5 @@
-// A terminal on the page of its task. The program owns it: leaving the page moves it into the dock, where it goes on.
+// The terminal on a task's page. The backend owns the session, so it continues in the dock after the user
+// leaves the page.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconLayoutBottombar, IconSearch, IconX } from '@tabler/icons-react'
 import { useEffect, useRef, useState } from 'react'
@@ -21,7 +22,7 @@ import { TerminalSettings } from '../terminals/TerminalSettings.tsx'
 import { openTerminal, useTerminals } from '../terminals/useTerminals.ts'
 import classes from './Tasks.module.css'
 
-/** Gives the terminal of a page back to the dock when the page is left. */
+/** Moves the page's terminal to the dock on unmount. */
 export function useTerminalOnPage(): void {
   useEffect(() => () => terminalOnPage.set(null), [])
 }
@@ -38,7 +39,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const [error, setError] = useState<AppErrorData | null>(null)
   const [isSearching, setSearching] = useState(false)
   const shown = terminals?.find(({ id }) => id === onPage) ?? null
-  // One that was here and is gone was closed; one that was just opened is yet to be listed.
+  // A terminal that disappears from the list was closed. One that was never listed has only just been opened.
   const [seen, setSeen] = useState<string | null>(null)
   if (shown !== null && shown.id !== seen) setSeen(shown.id)
   const isClosed = shown === null && seen !== null && seen === onPage
@@ -63,19 +64,19 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   }
   const isHere = useRef(true)
   const showHere = (id: string): void => {
-    // Who has left meanwhile finds it in the dock.
+    // If the user has already left the page, the terminal stays in the dock.
     if (!isHere.current) return
     terminalOnPage.set(id)
     changeDock({ focus: id })
   }
-  /** One of this task that the dock shows. */
+  /** A terminal for this task that is currently in the dock. */
   const inDock =
     terminals?.findLast(({ id, state, target }) => {
       const isAlive = state.state === 'running' || state.state === 'starting'
       return isAlive && target.id === task.id && id !== onPage
     }) ?? null
   const bringHere = ({ id }: Terminal): void => {
-    // The dock is not to stay open for nothing.
+    // Close the dock if it would be empty.
     if (terminals?.length === 1) changeDock({ isOpen: false })
     showHere(id)
     setOpening(false)
@@ -97,14 +98,14 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
     const isThere = shown ?? inDock
     if (isThere === null) void open()
     else bringHere(isThere)
-    // oxlint-disable-next-line react/exhaustive-deps -- once, when it is known what there is
+    // oxlint-disable-next-line react/exhaustive-deps -- runs once, after the terminal list has loaded
   }, [isKnown, blocked])
 
   if (error !== null)
     return (
       <LoadError
         error={error}
-        errorTitle={`No terminal could be opened in ${task.name}.`}
+        errorTitle={`Could not open a terminal in ${task.name}.`}
         onRetry={() => void open()}
       />
     )
@@ -120,7 +121,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
           </Button>
         }
       >
-        {`The last one in ${task.name} was closed.`}
+        {`The terminal in ${task.name} was closed.`}
       </EmptyState>
     ) : (
       <EmptyState
@@ -148,7 +149,7 @@ interface ToolsProps {
   readonly onSearch: () => void
 }
 
-/** At the right end of the tabs. */
+/** Shown at the right end of the tab bar. */
 function TerminalTools({ terminal, onSearch }: ToolsProps) {
   const close = useCloseTerminal(false)
   const moveToDock = () => {

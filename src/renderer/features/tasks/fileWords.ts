@@ -1,4 +1,3 @@
-// How a file of a container reads.
 import type { ContainerFile } from '../../../shared/model/containerFile.ts'
 
 const kindLetters: Readonly<Record<ContainerFile['kind'], string>> = {
@@ -8,7 +7,7 @@ const kindLetters: Readonly<Record<ContainerFile['kind'], string>> = {
   other: '?',
 }
 
-/** As `ls -l` writes them: `drwxr-xr-x`. */
+/** Uses the `ls -l` format, such as `drwxr-xr-x`. */
 export function rightsOf({ kind, mode }: Pick<ContainerFile, 'kind' | 'mode'>): string {
   const special = [mode & 0o4000 ? 's' : '', mode & 0o2000 ? 's' : '', mode & 0o1000 ? 't' : '']
   const triples = [6, 3, 0].map((shift, at) => {

@@ -6,7 +6,7 @@ const reading = (at: number, cpuSeconds: number, elapsedSeconds: number | null =
   processes: [{ pid: 7, user: 'root', cpuSeconds, elapsedSeconds, memoryBytes: null, command: 'server' }],
 })
 
-test('the average since it began, then what it used lately', () => {
+test('uses the lifetime average at first, then recent usage', () => {
   let readings = withReading([], reading(0, 100))
   expect(processLoads(readings).get(7)).toBe(10)
   readings = withReading(readings, reading(3_000, 103))
@@ -17,6 +17,6 @@ test('the average since it began, then what it used lately', () => {
   expect(processLoads(readings).get(7)).toBe(0)
 })
 
-test('what `ps` does not tell stays unknown', () => {
+test('returns null if `ps` does not report the elapsed time', () => {
   expect(processLoads([reading(0, 5, null)]).get(7)).toBeNull()
 })

@@ -1,24 +1,24 @@
-// How much CPU each process uses now. `ps` counts whole seconds of CPU since the process began, so two readings that lie
-// some time apart are compared; until then it is the average since the beginning.
+// Estimates the current CPU usage of each process. `ps` reports only total CPU time in whole seconds, so two
+// readings are compared. Until they are far enough apart, the lifetime average is used.
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 
 export interface ProcessReading {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly at: number
   readonly processes: readonly ContainerProcess[]
 }
 
-/** Over less than this a whole second would be too coarse; milliseconds. */
+/** Whole seconds of CPU time are too coarse for shorter intervals. */
 const leastMs = 9_000
 export const windowMs = 20_000
 
-/** Those that are still of use, with the new one at the end. */
+/** Appends a reading and drops readings that are outside the window. */
 export const withReading = (
   before: readonly ProcessReading[],
   next: ProcessReading,
 ): readonly ProcessReading[] => [...before.filter(({ at }) => at >= next.at - windowMs && at < next.at), next]
 
-/** Percent of one core by PID; null where it cannot be told. */
+/** Percent of one core, by PID. Null if unknown. */
 export function processLoads(readings: readonly ProcessReading[]): ReadonlyMap<number, number | null> {
   const last = readings.at(-1)
   return new Map(last?.processes.map((each) => [each.pid, loadOf(each, last.at, readings)]) ?? [])

@@ -1,4 +1,4 @@
-// A download or upload under way, in a notice that stays while the user goes to other pages.
+// Shows the progress of a download or upload in a notification that persists across pages.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { useLiveValue } from '../../api/cluster.ts'
@@ -9,13 +9,13 @@ import type { OnProgress, Progress } from './transfer.ts'
 import classes from './Tasks.module.css'
 
 let begun = 0
-/** What is over sooner needs no notice; milliseconds. */
+/** Transfers that finish sooner show no notification. */
 const quickMs = 400
 
 /**
- * Tells failures by itself.
- * @param title as in `Downloading access.log`
- * @returns what the work did; null where it failed or was cancelled
+ * Shows errors in a notification instead of throwing them.
+ * @param title for example, `Downloading access.log`
+ * @returns the result of `work`, or null if it failed or was canceled
  */
 export async function showTransfer<T>(
   title: string,
@@ -40,12 +40,12 @@ export async function showTransfer<T>(
     return await work(stop.signal, progress.set)
   } catch (error) {
     const { code, message, hint } = errorData(error)
-    // It stays: the user may be elsewhere by now.
+    // Do not close automatically, because the user may have moved on.
     if (code !== 'cancelled')
       notifications.show({
         color: 'red',
         title: `${title} failed`,
-        message: `${message} ${code === 'link.lost' ? 'Try again once the node answers.' : hint}`,
+        message: `${message} ${code === 'link.lost' ? 'Try again when the node is reachable.' : hint}`,
         autoClose: false,
       })
     return null

@@ -6,7 +6,7 @@ import { taskAt } from './taskAt.ts'
 const task = (id: string, more: Partial<Task>): Task =>
   sampleTask({ id, slot: 1, createdAt: '2026-01-01T00:00:00Z', ...more })
 
-test('a slot names who runs there now; an id names that very task', () => {
+test('resolves a slot to its current task, and an ID to that exact task', () => {
   const before = task('before', { phase: 'failed' })
   const now = task('now', { createdAt: '2026-01-02T00:00:00Z' })
   const next = task('next', { createdAt: '2026-01-03T00:00:00Z', phase: 'starting' })
@@ -18,7 +18,7 @@ test('a slot names who runs there now; an id names that very task', () => {
   expect(taskAt(all, '3')).toBeNull()
 })
 
-test('a global service has one place a node', () => {
+test('resolves the task of a global service by node', () => {
   const here = task('here', { slot: null, nodeId: 'n1' })
   const there = task('there', { slot: null, nodeId: 'n2' })
   expect(taskAt([here, there], 'n2')).toBe(there)

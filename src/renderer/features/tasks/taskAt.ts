@@ -1,12 +1,12 @@
-// Which task an address names: that very one by its id, or whoever is in a slot now, so that the page stays while tasks
-// are replaced.
+// Resolves the task reference in a URL. It is either a task ID or a slot, which remains valid when the task in
+// that slot is replaced.
 import type { Task } from '../../../shared/model/task.ts'
 
-/** The slot, or the node of a global service's task: what a task has in common with the one that replaces it. */
+/** The key that a task shares with its replacement: the slot, or the node for a global service. */
 export const placeOf = (task: Pick<Task, 'id' | 'slot' | 'nodeId'>): string =>
   task.slot === null ? (task.nodeId ?? task.id) : String(task.slot)
 
-/** The one that runs before the one that stops or waits; else the newest. */
+/** Prefers a running task, and falls back to the newest. */
 export function presentIn(tasks: readonly Task[], place: string): Task | null {
   const there = tasks
     .filter((task) => placeOf(task) === place)

@@ -1,4 +1,3 @@
-// Sending files piece by piece.
 import { expect, it } from 'vitest'
 import { uploadPiece } from '../../../shared/contract/tasks.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -23,7 +22,7 @@ function program(take: (count: number) => Promise<void>) {
   return { heard, client: { tasks } }
 }
 
-it('does not wait for each piece, and counts what has arrived', async () => {
+it('sends several chunks at once and reports the acknowledged bytes', async () => {
   let goOn = (): void => {}
   const fourth = new Promise<void>((resolve) => {
     goOn = resolve
@@ -39,7 +38,7 @@ it('does not wait for each piece, and counts what has arrived', async () => {
   expect(progress.at(-1)).toBe(file.size)
 })
 
-it('ends with the first failure, and says so to the program', async () => {
+it('stops at the first failure and cancels the upload', async () => {
   const { heard, client } = program(async (count) => {
     if (count === 3) throw new AppError('link.lost', 'The link broke.')
   })

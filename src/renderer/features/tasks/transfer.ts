@@ -1,4 +1,4 @@
-// Moves files between a container and the page, piece by piece.
+// Chunked file transfers between a container and the browser.
 import type { Client } from '../../../shared/contract/index.ts'
 import { uploadPiece } from '../../../shared/contract/tasks.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -6,22 +6,22 @@ import { base64Of, bytesOf } from '../../ui/saveFile.ts'
 
 export interface InTask {
   readonly connectionId: string
-  /** By id. */
+  /** The task ID. */
   readonly task: string
 }
 
 export interface Progress {
   readonly done: number
-  /** null: not known. */
+  /** Null if unknown. */
   readonly total: number | null
 }
 
 export type OnProgress = (progress: Progress) => void
 
-/** Pieces of so many bytes together become one blob, which the browser may keep on disk. */
+/** Chunks are merged into blobs of this size, which the browser can move to disk. */
 const foldAt = 32 * 2 ** 20
 
-/** Errors: as the stream's, `cancelled`. */
+/** Errors: any error from the download stream, or `cancelled`. */
 export async function fetchFile(
   client: Client,
   asked: InTask & { readonly path: string },
@@ -50,23 +50,23 @@ export async function fetchFile(
     pieces = []
     waiting = 0
   }
-  if (signal.aborted) throw new AppError('cancelled', 'The download was cancelled.')
+  if (signal.aborted) throw new AppError('cancelled', 'The download was canceled.')
   return { name, blob: new Blob([...folded, ...pieces]) }
 }
 
 export interface SentFile {
-  /** In the folder, as in `note.txt` or `site/css/main.css`. */
+  /** Relative to the target folder, such as `note.txt` or `site/css/main.css`. */
   readonly name: string
   readonly file: File
 }
 
-/** Of a file dialog: a folder that was chosen stands before the names of its files. */
+/** If the user selected a folder in the file dialog, each name starts with that folder. */
 export const chosenFiles = (files: FileList | null): SentFile[] =>
   [...(files ?? [])].map((file) => ({ name: file.webkitRelativePath || file.name, file }))
 
-/** What was dropped, with all files in its folders. Ends with more than `most`. */
+/** Reads dropped folders recursively. Stops as soon as it has more than `limit` files. */
 export async function droppedFiles(items: DataTransferItemList, most: number): Promise<SentFile[]> {
-  // Only while the event lasts can they be asked for.
+  // The items are accessible only during the drop event, so collect them before the first await.
   const waiting: FileSystemEntry[] = []
   const found: SentFile[] = []
   for (const item of items) {
@@ -81,7 +81,7 @@ export async function droppedFiles(items: DataTransferItemList, most: number): P
       found.push({ name, file: await new Promise<File>((resolve, reject) => entry.file(resolve, reject)) })
     } else if (isFolderEntry(entry)) {
       const reader = entry.createReader()
-      // It tells a hundred at a time.
+      // readEntries returns at most 100 entries per call.
       for (;;) {
         const some = await new Promise<FileSystemEntry[]>((resolve, reject) =>
           reader.readEntries(resolve, reject),
@@ -97,14 +97,14 @@ export async function droppedFiles(items: DataTransferItemList, most: number): P
 const isFileEntry = (entry: FileSystemEntry): entry is FileSystemFileEntry => entry.isFile
 const isFolderEntry = (entry: FileSystemEntry): entry is FileSystemDirectoryEntry => entry.isDirectory
 
-/** So many pieces are on their way at once: waiting for each answer would take longer than sending. They arrive in order. */
+/** Chunks are pipelined because waiting for each response would dominate the time. They arrive in order. */
 const piecesAtOnce = 6
 
 interface Uploader {
   readonly tasks: Pick<Client['tasks'], 'upload' | 'uploadPiece' | 'uploadEnd' | 'uploadCancel'>
 }
 
-/** @returns names that are there already: then nothing was sent */
+/** @returns the names that already exist. If there are any, nothing was uploaded. */
 export async function sendFiles(
   client: Uploader,
   asked: InTask & { readonly folder: string; readonly replace: boolean },
@@ -130,7 +130,7 @@ export async function sendFiles(
         const piece = file.slice(at, at + uploadPiece)
         const base64 = await base64Of(piece)
         const taken = send(id, piece, base64)
-        taken.catch(() => {}) // the first failure is told below
+        taken.catch(() => {}) // the first failure is thrown below
         sent.push(taken)
         if (sent.length >= piecesAtOnce) await sent.shift()
       }
@@ -139,8 +139,8 @@ export async function sendFiles(
     await client.tasks.uploadEnd({ id }, { signal })
     return []
   } catch (error) {
-    // A lost page is noticed there by itself.
+    // If this request fails, the backend cancels the upload after its idle timeout.
     await client.tasks.uploadCancel({ id }).catch(() => {})
-    throw signal.aborted ? new AppError('cancelled', 'The upload was cancelled.') : error
+    throw signal.aborted ? new AppError('cancelled', 'The upload was canceled.') : error
   }
 }

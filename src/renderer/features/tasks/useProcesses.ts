@@ -1,4 +1,3 @@
-// The processes of a task, read again every few seconds while somebody looks at them.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -11,7 +10,7 @@ import { processLoads, withReading, type ProcessReading } from './processLoad.ts
 const everyMs = 3_000
 
 export interface Processes {
-  /** null until the first answer. */
+  /** Null while loading. */
   readonly list: readonly ContainerProcess[] | null
   /** Percent of one core by PID. */
   readonly loads: ReadonlyMap<number, number | null>
@@ -21,7 +20,7 @@ export interface Processes {
 
 const none: readonly ProcessReading[] = []
 
-/** @param isWatched reads only then; what was read stays */
+/** @param isWatched enables polling. The last result is kept while it is false. */
 export function useProcesses(connectionId: string, taskId: string, isWatched: boolean): Processes {
   const client = useClient()
   const { data, dataUpdatedAt, error, refetch } = useQuery({

@@ -1,4 +1,4 @@
-// The engine's archive of a path in a container: works without a shell, and in containers that have ended.
+// Reads container files through Docker's archive API, which needs no shell and works on stopped containers.
 import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
 import { extract, type Header } from 'tar-stream'
@@ -10,7 +10,7 @@ import { askStream } from '../../../core/docker/ask.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import type { ListedFile, Listing } from './listFolder.ts'
 
-/** As Go writes the mode of a file. */
+/** Bits of Go's os.FileMode. */
 const goFolder = 2 ** 31
 const goLink = 2 ** 27
 const pathStat = z.object({
@@ -28,7 +28,7 @@ export interface PathStat {
   readonly bytes: number
 }
 
-/** Follows links. HEAD /containers/{id}/archive. Errors: `engine.notFound`, also for what is in memory only (tmpfs, /proc). */
+/** HEAD /containers/{id}/archive, following links. Errors: `engine.notFound`, also for tmpfs and /proc. */
 export async function statPath(
   container: TaskContainer,
   path: string,
@@ -40,10 +40,10 @@ export async function statPath(
     const isLink = mode % (goLink * 2) >= goLink
     if (!isLink) return { path: at, kind: mode >= goFolder ? 'folder' : 'file', bytes: size }
     if (!linkTarget || linkTarget === at)
-      throw new AppError('engine.notFound', `The link ${name} in ${container.name} leads nowhere.`)
+      throw new AppError('engine.notFound', `The link ${name} in ${container.name} is broken.`)
     at = linkTarget
   }
-  throw new AppError('engine.invalid', `${path} in ${container.name} is a circle of links.`)
+  throw new AppError('engine.invalid', `${path} in ${container.name} is a symbolic link loop.`)
 }
 
 async function askStat({ engine, id, name }: TaskContainer, path: string, signal: AbortSignal) {
@@ -53,7 +53,7 @@ async function askStat({ engine, id, name }: TaskContainer, path: string, signal
   } catch (error) {
     throw missingPath(error, name, path)
   }
-  // Its connection is free for others only once it was read to its end.
+  // Drain the response so that its connection can be reused.
   if (answer instanceof Readable) answer.resume()
   const headers = typeof answer === 'object' && answer !== null && 'headers' in answer ? answer.headers : null
   const stat = statHeader.safeParse(headers).data?.['x-docker-container-path-stat'] ?? ''
@@ -61,11 +61,11 @@ async function askStat({ engine, id, name }: TaskContainer, path: string, signal
   return pathStat.parse(JSON.parse(text || 'null'))
 }
 
-/** A HEAD has no text that would say what is missing. */
+/** A HEAD response has no body, so Docker's error does not name the missing path. */
 function missingPath(error: unknown, name: string, path: string): AppError {
   const said = toAppError(error, `${path} in ${name}`)
   return said.code === 'engine.notFound'
-    ? new AppError('engine.notFound', `There is no ${path} in ${name}.`, { cause: error })
+    ? new AppError('engine.notFound', `${path} does not exist in ${name}.`, { cause: error })
     : said
 }
 
@@ -80,7 +80,7 @@ export const readArchive = (
     signal,
   )
 
-/** All that lies below comes along, so it is not read for ever. */
+/** The archive contains the whole subtree, so reading is limited by size and time. */
 const mostRead = 256 * 2 ** 20
 const mostMs = 20_000
 
@@ -90,7 +90,7 @@ export async function listArchive(
   signal: AbortSignal,
 ): Promise<Omit<Listing, 'hasShell'>> {
   const { kind, path: real } = await statPath(container, path, signal)
-  if (kind !== 'folder') throw new AppError('engine.invalid', `${path} in ${container.name} is no folder.`)
+  if (kind !== 'folder') throw new AppError('engine.invalid', `${path} in ${container.name} is not a folder.`)
   const archive = await readArchive(container, real, signal)
   const tar = extract()
   const until = Date.now() + mostMs
@@ -103,7 +103,7 @@ export async function listArchive(
   let isCut = false
   for await (const entry of tar) {
     const parts = entry.header.name.split('/').filter((part) => part !== '' && part !== '.')
-    // The folder's own name stands before each, but for the root, which has none.
+    // Entries are prefixed with the folder's name, except in the root folder.
     const below = real === '/' ? parts : parts.slice(1)
     const [name, ...deeper] = below
     if (name === undefined) self = fileOf('.', entry.header)
@@ -119,16 +119,16 @@ export async function listArchive(
     files: await withLinks(container, path, [...files.values()], signal),
     self,
     missing: isCut
-      ? 'Only a part of this folder is listed: without a shell, Docker sends all that is in it. Enter the path of a folder below.'
+      ? 'This listing is incomplete. Without a shell, Docker has to send the folder’s entire contents. Enter the path of a subfolder.'
       : null,
   }
 }
 
-/** So many links are followed, a few at a time; all others are taken for files, as most long lists of links are programs. */
+/** Any further links are treated as files, because long lists of links usually point to executables. */
 const mostLinks = 200
 const together = 5
 
-/** Says of links whether they lead to a folder, which an archive does not. */
+/** Checks which links point to a folder, because the archive does not include that. */
 async function withLinks(
   container: TaskContainer,
   folder: string,

@@ -1,4 +1,4 @@
-// Brings a file out of a container as it is, and a folder as a tar archive.
+// Downloads a file from a container unchanged, or a folder as a tar archive.
 import { extract } from 'tar-stream'
 import { AppError } from '../../../../shared/errors.ts'
 import { mostBytes, nameIn } from '../../../../shared/model/containerFile.ts'
@@ -10,10 +10,10 @@ export type Download =
   | { readonly kind: 'begin'; readonly name: string; readonly bytes: number | null }
   | { readonly kind: 'piece'; readonly base64: string }
 
-/** 256 KiB once it is base64; without padding in the middle, being a multiple of three. */
+/** 256 KiB after base64 encoding. A multiple of three, so only the last chunk has padding. */
 const pieceBytes = 192 * 1024
 
-/** Errors: `engine.notFound`, `input.invalid` where it is too large. */
+/** Errors: `engine.notFound`, `input.invalid` if the download is too large. */
 export async function* download(
   container: TaskContainer,
   path: string,
@@ -25,9 +25,9 @@ export async function* download(
     stat = await statPath(container, path, signal)
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'engine.notFound' || !container.isRunning) throw error
-    // The engine does not see what is in memory only, as secrets and /proc are; a program in the container does.
+    // The archive API cannot see in-memory files such as secrets and /proc, but a process in the container can.
     const bytes = contentByExec(container, path, error, signal)
-    // Before anything is said, so that what is not there either is an error and no empty file.
+    // Read before yielding `begin`, so that a missing file causes an error instead of an empty download.
     const first = await bytes.next()
     yield { kind: 'begin', name, bytes: null }
     if (first.done !== true) yield* pieces(withFirst(first.value, bytes), container, path)
@@ -48,7 +48,6 @@ export async function* download(
   }
 }
 
-/** The one file in its archive. */
 async function* contentOf(
   container: TaskContainer,
   { path, bytes }: PathStat,
@@ -71,7 +70,7 @@ async function* contentOf(
     archive.destroy()
   }
   if (length < bytes)
-    throw new AppError('link.lost', `${path} ended after ${length} of ${bytes} bytes.`, {
+    throw new AppError('link.lost', `The download of ${path} stopped after ${length} of ${bytes} bytes.`, {
       hint: 'Download it again.',
     })
 }
@@ -102,7 +101,7 @@ async function* withFirst(first: Uint8Array, rest: AsyncIterable<Uint8Array>): A
   yield* rest
 }
 
-/** Pieces of one size, so that many small ones do not each travel alone. */
+/** Regroups the stream into fixed-size chunks to avoid sending many small messages. */
 async function* pieces(
   source: AsyncIterable<unknown>,
   container: TaskContainer,
@@ -130,5 +129,5 @@ async function* pieces(
 
 const tooLarge = ({ id, node }: TaskContainer, path: string): AppError =>
   new AppError('input.invalid', `${path} is larger than ${mostBytes / 2 ** 30} GiB.`, {
-    hint: `Copy it on ${node}: docker cp ${id.slice(0, 12)}:PATH .`,
+    hint: `Copy it with this command on ${node}: docker cp ${id.slice(0, 12)}:PATH .`,
   })

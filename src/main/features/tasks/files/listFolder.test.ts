@@ -1,4 +1,4 @@
-// The script with the shell and `stat` of this machine, and what an engine's archive says instead.
+// Runs the listing script with the local shell and `stat`.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { listScript, readStat } from './listFolder.ts'
 const folder = mkdtempSync(join(tmpdir(), 'files-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-test.runIf(process.platform === 'linux')('lists whatever names there are, and where links lead', () => {
+test.runIf(process.platform === 'linux')('lists unusual file names and link targets', () => {
   const odd = ['-rf', 'a b', "it's", 'two\nlines', 'ü$(id)', '.hidden', '..twice', 'x|y']
   for (const name of odd) writeFileSync(join(folder, name), name)
   mkdirSync(join(folder, 'sub'), { mode: 0o750 })
@@ -27,7 +27,7 @@ test.runIf(process.platform === 'linux')('lists whatever names there are, and wh
   expect(of('to nothing')).toMatchObject({ kind: 'link', target: 'gone//away', opens: false })
 })
 
-test.runIf(process.platform === 'linux')('a path is never a part of the script', () => {
+test.runIf(process.platform === 'linux')('does not interpret the path as shell code', () => {
   const path = join(folder, '$(touch pwned); ls')
   expect(() => execFileSync('sh', ['-c', listScript, 'sh', path], { stdio: 'pipe' })).toThrow()
 })

@@ -1,5 +1,5 @@
-// What is in a folder of a container: asked of `stat` in it, which is quick for any folder. Where there is no shell, or the
-// container has ended, the engine's archive of the folder is read instead, which brings along all that lies below.
+// Lists a container's folder by running `stat` in it, which is fast for any folder. If the container is stopped
+// or has no shell, falls back to Docker's archive API, which transfers the whole subtree.
 import { AppError } from '../../../../shared/errors.ts'
 import type { ContainerFile } from '../../../../shared/model/containerFile.ts'
 import { execIn, type ExecResult } from '../../../core/docker/execIn.ts'
@@ -13,14 +13,14 @@ export interface ListedFile extends ContainerFile {
 
 export interface Listing {
   readonly files: readonly ListedFile[]
-  /** The folder itself; null where it is not known. */
+  /** The folder's own entry, or null if unknown. */
   readonly self: ListedFile | null
   readonly missing: string | null
-  /** Whether the container has a shell, and runs. */
+  /** False if the container is stopped or has no usable shell. */
   readonly hasShell: boolean
 }
 
-/** Names hold no slash, so that two of them end each. Links to folders come after the rest. */
+/** Names cannot contain a slash, so `//` is a safe terminator. Links to folders are listed again at the end. */
 export const listScript = [
   'cd "$1" || exit 41',
   'f="%f|%s|%Y|%u|%g|%U|%G|%n//%N//"',
@@ -30,7 +30,7 @@ export const listScript = [
   'exit 0',
 ].join('\n')
 
-/** Errors: `engine.notFound`, `engine.invalid` where it is no folder or may not be read. */
+/** Errors: `engine.notFound`, `engine.invalid` if the path is not a readable folder. */
 export async function listFolder(
   container: TaskContainer,
   path: string,
@@ -39,7 +39,7 @@ export async function listFolder(
   const said = container.isRunning ? await askShell(container, path, signal) : null
   if (said?.code === 41) throw notOpened(container, path, said.stderr)
   const all = readStat(said?.stdout.toString('utf8') ?? '')
-  // A shell without `stat` tells nothing, not even of the folder itself.
+  // Without `stat`, the script lists nothing, not even the folder itself.
   if (all.length === 0) return { ...(await listArchive(container, path, signal)), hasShell: false }
   return {
     files: all.filter(({ name }) => name !== '.'),
@@ -49,7 +49,7 @@ export async function listFolder(
   }
 }
 
-/** null where there is no shell, the container has just ended, or a proxy before the engine lets nobody run anything. */
+/** Returns null if there is no shell, the container has just stopped, or a socket proxy blocks exec. */
 async function askShell(
   { engine, id }: TaskContainer,
   path: string,
@@ -73,7 +73,7 @@ function notOpened({ name }: TaskContainer, path: string, said: string): AppErro
 
 const kinds: Readonly<Record<number, ContainerFile['kind']>> = { 4: 'folder', 8: 'file', 10: 'link' }
 
-/** What the script prints. */
+/** Parses the output of `listScript`. */
 export function readStat(text: string): ListedFile[] {
   const end = text.lastIndexOf('\n////\n')
   const leading = new Set(
@@ -120,8 +120,8 @@ export function readStat(text: string): ListedFile[] {
   return found
 }
 
-/** Without the `./` that keeps names from being taken for options. */
+/** The script adds `./` so that names are not parsed as options. */
 const plain = (path: string): string => (path.startsWith('./') ? path.slice(2) : path)
 const named = (name: string, id: string): string => (name === '' || name === 'UNKNOWN' ? id : name)
-/** As `stat` writes a link: `'./lib' -> 'usr/lib'`. */
+/** `stat` prints a link as `'./lib' -> 'usr/lib'`. */
 const targetIn = (shown: string): string | null => /' -> '([^]*)'$/.exec(shown)?.[1] ?? null

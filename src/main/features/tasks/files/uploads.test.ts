@@ -22,7 +22,7 @@ const read = async (source: AsyncIterable<Uint8Array>): Promise<string> => {
   return text
 }
 
-test('what is sent is cut where one file ends and the next begins', async () => {
+test('splits the stream at file boundaries', async () => {
   const intake = new Intake()
   const both = (async () => [
     await read(intake.take(3)),
@@ -35,7 +35,7 @@ test('what is sent is cut where one file ends and the next begins', async () => 
   expect(await both).toEqual(['abc', '', 'defgh'])
 })
 
-test('a page that is faster than the engine is held back, and told when it ends', async () => {
+test('applies backpressure to a fast client, and rejects its writes if the upload fails', async () => {
   const intake = new Intake()
   let isHeld = true
   const sent = intake.give(Buffer.alloc(3 * 2 ** 20)).finally(() => (isHeld = false))
@@ -47,7 +47,7 @@ test('a page that is faster than the engine is held back, and told when it ends'
 })
 
 test.skipIf(isWindows)(
-  'a folder that is there already keeps its other files, and the rights of those that are replaced',
+  'merging into an existing folder keeps its other files and the permissions of replaced files',
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'uploads-'))
     const files = (path: string, content: Readonly<Record<string, string>>): void => {

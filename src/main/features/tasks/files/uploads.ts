@@ -1,5 +1,5 @@
-// Writes files into containers while a page sends them. Where there is a shell, they are written under other names and then
-// take their place, so that one that ends half-way leaves what was there as it was.
+// Streams uploads from the UI into containers. If the container has a shell, files are written under temporary
+// names and then moved into place, so an interrupted upload leaves existing files intact.
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { AppError } from '../../../../shared/errors.ts'
@@ -11,7 +11,7 @@ import type { TaskContainer } from '../taskContainer.ts'
 import { listFolder, type ListedFile } from './listFolder.ts'
 
 export interface NewFile {
-  /** In the folder, as in `note.txt` or `site/css/main.css`. */
+  /** Relative to the target folder, such as `note.txt` or `site/css/main.css`. */
   readonly name: string
   readonly bytes: number
 }
@@ -25,22 +25,22 @@ export interface UploadWish {
 interface Upload {
   readonly intake: Intake
   readonly stop: AbortController
-  /** Resolves once all is in its place. */
+  /** Resolves when all files are in place. */
   readonly done: Promise<void>
   timer: NodeJS.Timeout | null
 }
 
-/** A page that says nothing for so long is gone; milliseconds. */
+/** An upload is canceled if the client sends nothing for this long. */
 const patienceMs = 60_000
 const tidyMs = 15_000
 
-/** Owns the uploads under way. */
+/** Tracks uploads in progress. */
 export class Uploads {
   readonly #all = new Map<string, Upload>()
 
   /**
-   * @param onEnd told once, with what kept it from being done
-   * @returns the id, or the names that are there already and may not be replaced
+   * @param onEnd called once, with the error if the upload failed
+   * @returns the upload ID and the names that already exist. The ID is null if any exist and `replace` is false.
    */
   async begin(
     container: TaskContainer,
@@ -50,13 +50,9 @@ export class Uploads {
   ): Promise<{ readonly id: string | null; readonly existing: string[] }> {
     const { folder, files, replace } = wish
     if (files.reduce((sum, { bytes }) => sum + bytes, 0) > mostBytes)
-      throw new AppError(
-        'input.invalid',
-        `More than ${mostBytes / 2 ** 30} GiB cannot be uploaded at once.`,
-        {
-          hint: `Copy it on ${container.node}: docker cp FILE ${container.id.slice(0, 12)}:${folder}`,
-        },
-      )
+      throw new AppError('input.invalid', `A single upload is limited to ${mostBytes / 2 ** 30} GiB.`, {
+        hint: `Copy the files with this command on ${container.node}: docker cp FILE ${container.id.slice(0, 12)}:${folder}`,
+      })
     const { files: present, self, hasShell } = await listFolder(container, folder, signal)
     const known = new Map(present.map((each) => [each.name, each]))
     const tops = new Map(files.map(({ name }) => [topOf(name), name.includes('/')]))
@@ -65,8 +61,8 @@ export class Uploads {
     if (barred !== undefined)
       throw new AppError(
         'engine.conflict',
-        `${barred.name} is a ${barred.opens ? 'folder' : 'file'} in ${folder}.`,
-        { hint: 'Rename what you upload, or open another folder first.' },
+        `${barred.name} already exists as a ${barred.opens ? 'folder' : 'file'} in ${folder}.`,
+        { hint: 'Rename the file or folder you are uploading, or choose another destination.' },
       )
     if (existing.length > 0 && !replace) return { id: null, existing: existing.map(({ name }) => name) }
     const mark = hasShell ? `.swarmdeck-${randomBytes(6).toString('hex')}-` : null
@@ -89,7 +85,7 @@ export class Uploads {
     return { id, existing: existing.map(({ name }) => name) }
   }
 
-  /** Errors: what kept the upload from going on. */
+  /** Throws the upload's error if it has already failed. */
   async take(id: string, bytes: Uint8Array): Promise<void> {
     const { intake } = this.#get(id)
     this.#await(id)
@@ -106,7 +102,7 @@ export class Uploads {
     const upload = this.#all.get(id)
     if (upload === undefined) return
     this.#forget(id)
-    upload.stop.abort(new AppError('cancelled', 'The upload was cancelled.'))
+    upload.stop.abort(new AppError('cancelled', 'The upload was canceled.'))
     await upload.done.catch(() => {})
   }
 
@@ -116,7 +112,7 @@ export class Uploads {
 
   #get(id: string): Upload {
     const upload = this.#all.get(id)
-    if (upload === undefined) throw new AppError('cancelled', 'This upload is over.')
+    if (upload === undefined) throw new AppError('cancelled', 'This upload is no longer active.')
     return upload
   }
 
@@ -139,7 +135,7 @@ interface Writing {
   readonly files: readonly NewFile[]
   readonly known: ReadonlyMap<string, ListedFile>
   readonly owner: { readonly uid: number; readonly gid: number }
-  /** What other names begin with; null: under their own. */
+  /** If null, files are written directly under their final names. */
   readonly mark: string | null
   readonly intake: Intake
 }
@@ -153,7 +149,7 @@ async function write(writing: Writing, signal: AbortSignal): Promise<void> {
     await putArchive(container, folder, entriesOf(writing, written), signal)
     if (mark === null) return
     const { uid, gid } = writing.owner
-    // Shells take only so many words at once.
+    // Move in batches to stay below the argument limit.
     for (let at = 0; at < tops.length; at += 200) {
       const pairs = tops.slice(at, at + 200).flatMap((name) => [`./${written.get(name) ?? ''}`, `./${name}`])
       const command = ['sh', '-c', moveAll, 'sh', folder, `${uid}:${gid}`, ...pairs]
@@ -166,7 +162,7 @@ async function write(writing: Writing, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** In a folder that is there already, files that are replaced keep their owner and rights, and folders theirs. */
+/** When merging into an existing folder, replaced files and existing folders keep their owner and mode. */
 export const moveAll = [
   'cd "$1" || exit 1; O=$2; F=$PWD; export O; shift 2',
   'while [ $# -gt 0 ]; do',
@@ -179,7 +175,7 @@ export const moveAll = [
   'shift 2; done',
 ].join('\n')
 
-/** @param written what each name in the folder is written as at first */
+/** @param tempNames maps each top-level name to the name that it is first written under */
 function* entriesOf(
   { files, known, owner, mark, intake }: Writing,
   written: ReadonlyMap<string, string>,
@@ -188,7 +184,8 @@ function* entriesOf(
   for (const { name, bytes } of files) {
     const top = topOf(name)
     const path = `${written.get(top) ?? top}${name.slice(top.length)}`
-    // Written straight to its place, a folder that is there would get other rights; one that is not is made all the same.
+    // Direct writes omit folder entries, which would reset the permissions of existing folders. Missing
+    // folders are created anyway.
     const parts = mark === null ? [] : path.split('/').slice(0, -1)
     for (const at of parts.keys()) {
       const folder = parts.slice(0, at + 1).join('/')
@@ -234,7 +231,7 @@ async function putArchive(
   }
 }
 
-/** Docker writes below what is mounted from memory, where the container does not find it: tried with an empty file. */
+/** Docker writes underneath a tmpfs mount, out of the container's sight. An empty test file detects this. */
 async function probe(
   container: TaskContainer,
   folder: string,
@@ -257,25 +254,25 @@ async function probe(
     )
 }
 
-const notMoved = (said: string): AppError =>
-  new AppError('engine.invalid', `The files could not be put in place: ${said.trim()}`, {
-    hint: 'A file that is mounted by itself, as configs and secrets are, cannot be replaced in a container.',
+const notMoved = (stderr: string): AppError =>
+  new AppError('engine.invalid', `The files could not be moved into place: ${stderr.trim()}`, {
+    hint: 'Individually mounted files, such as configs and secrets, cannot be replaced inside a container.',
   })
 
 function refused(error: unknown, name: string, folder: string): AppError {
   const said = toAppError(error, `Uploading to ${folder} in ${name}`)
   if (/read-only/i.test(said.message) && said.code !== 'engine.notFound')
     return new AppError('engine.invalid', `${folder} in ${name} is read-only.`, {
-      hint: 'Upload to a volume that the container may write to.',
+      hint: 'Upload to a writable volume instead.',
       cause: error,
     })
   return said
 }
 
-/** How much waits here before the page is held back, bytes. */
+/** Backpressure is applied to the client above this size. */
 const mostWaiting = 2 * 2 ** 20
 
-/** What the page has sent and the engine has not taken yet. */
+/** Holds data that the client has sent and Docker has not consumed yet. */
 export class Intake {
   #waiting: Uint8Array[] = []
   #length = 0
@@ -283,7 +280,7 @@ export class Intake {
   #wake = (): void => {}
   #goOn: Array<() => void> = []
 
-  /** Resolves once more may come. */
+  /** Resolves when the buffer can accept more data. */
   async give(bytes: Uint8Array): Promise<void> {
     if (this.#ended !== null) throw this.#ended
     this.#waiting.push(bytes)
@@ -299,7 +296,6 @@ export class Intake {
     this.#release()
   }
 
-  /** The next `size` bytes. */
   async *take(size: number): AsyncGenerator<Uint8Array> {
     let left = size
     while (left > 0) {

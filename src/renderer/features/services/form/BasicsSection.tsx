@@ -1,4 +1,3 @@
-// What runs, and how many of it.
 import { NumberInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { fieldsIn } from '../../../../shared/services/settings.ts'
@@ -12,10 +11,10 @@ import classes from './ServiceForm.module.css'
 
 const mono = { input: classes.mono ?? '' }
 
-/** Of a new service. */
+/** Used when creating a service. */
 export function BasicsSection({ form }: SectionProps) {
   return (
-    <FormSection title="What runs" fields={['name', 'image', 'replicas', 'command', 'args']}>
+    <FormSection title="Basics" fields={['name', 'image', 'replicas', 'command', 'args']}>
       <FieldRow label="Name" path="name">
         {(id) => (
           <TextInput
@@ -57,11 +56,11 @@ export function BasicsSection({ form }: SectionProps) {
 }
 
 export interface ImageSectionProps extends SectionProps {
-  /** That it runs now. */
+  /** The service's current image. */
   readonly image: string
 }
 
-/** Of a service that is there. */
+/** Used when editing a service. */
 export function ImageSection({ form, image }: ImageSectionProps) {
   return (
     <FormSection
@@ -103,7 +102,7 @@ function ImageRows({ form, children }: SectionProps & { readonly children?: Reac
           </>
         )}
       </FieldRow>
-      <FieldRow label="Registry login" path="withRegistryAuth">
+      <FieldRow label="Registry credentials" path="withRegistryAuth">
         {(id) => (
           <Switch
             id={id}
@@ -122,12 +121,12 @@ export function CommandSection({ form }: SectionProps) {
   const { isNew } = useFormFrame()
   const { command, args } = form.values
   const line = `${command} ${args}`.trim()
-  // A new service has its command above.
+  // For a new service, the command is in BasicsSection.
   return (
     <FormSection
       title={isNew ? 'Container' : 'Command'}
       fields={[...fieldsIn('command'), ...fieldsIn('container')]}
-      summary={isNew ? '' : line === '' ? "the image's own" : <code>{line}</code>}
+      summary={isNew ? '' : line === '' ? 'image default' : <code>{line}</code>}
     >
       {!isNew && <SettingRows form={form} section="command" />}
       <SettingRows form={form} section="container" />

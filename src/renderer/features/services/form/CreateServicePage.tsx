@@ -1,4 +1,3 @@
-// A new service: the form, what would follow, the docker command, and the button.
 import { Button } from '@mantine/core'
 import { useForm } from '@mantine/form'
 import { useDebouncedValue } from '@mantine/hooks'
@@ -73,7 +72,7 @@ export function CreateServicePage() {
     mutationFn: (asked: ServiceDraft) =>
       client.actions.run({ connectionId: connection.id, action: { kind: 'service.create', draft: asked } }),
     onSuccess: (_, asked) => void navigate(address.service(connection.id, asked.name)),
-    // Taken by someone else since the list was read: told at the field too.
+    // If someone took the name after the service list was loaded, also show the error on the field.
     onError: (error) => {
       const { field, message } = errorData(error)
       if (field === 'draft.name') form.setFieldError('name', message)
@@ -85,11 +84,11 @@ export function CreateServicePage() {
       : 'This connection is read-only.'
     : live
       ? null
-      : 'The link to this cluster is down.'
+      : 'The connection to this cluster is down.'
   const taken = services.some((each) => each.name === form.values.name.trim())
   const submit = form.onSubmit(
     () => {
-      if (taken) form.setFieldError('name', `There is a service ${form.values.name.trim()} already.`)
+      if (taken) form.setFieldError('name', `A service named ${form.values.name.trim()} already exists.`)
       else if (draft !== null && reason === null) create.mutate(draft)
     },
     (errors) => focusFirst(form, errors),
@@ -124,8 +123,8 @@ export function CreateServicePage() {
         </div>
         {draft === null || preview.data === undefined ? (
           <OutcomePanel
-            title="What will happen"
-            detail={draft === null ? `This appears once ${missing}.` : 'Computing it'}
+            title="Preview"
+            detail={draft === null ? `The preview appears once ${missing}.` : 'Loading…'}
           />
         ) : (
           <OutcomePanel title={preview.data.title}>

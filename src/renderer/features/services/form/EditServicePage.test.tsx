@@ -1,4 +1,3 @@
-// The page that edits a service, opened by its address.
 import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
@@ -6,7 +5,7 @@ import { connection, service } from '../../../../testing/renderer/apiFixtures.ts
 import { drawCluster } from '../../../../testing/renderer/testCluster.tsx'
 import { EditServicePage } from './EditServicePage.tsx'
 
-it('shows no form on a read-only connection, but says why, and the way to the service', async () => {
+it('shows an explanation and a link to the service instead of the form on a read-only connection', async () => {
   const web = service({ name: 'shop_web' })
   drawCluster(
     <Routes>

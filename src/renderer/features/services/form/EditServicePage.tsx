@@ -1,4 +1,4 @@
-// All settings of a service in one form: only what is touched changes.
+// Edits all of a service's settings in one form. Only the changed settings are sent.
 import { Button, Kbd, SegmentedControl, TextInput } from '@mantine/core'
 import { useDebouncedValue, useHotkeys } from '@mantine/hooks'
 import { IconArrowBackUp, IconSearch } from '@tabler/icons-react'
@@ -78,7 +78,6 @@ export function EditServicePage() {
   return <Reading key={service.id} service={service} />
 }
 
-/** Until the spec is there. */
 function Reading({ service }: { readonly service: Service }) {
   const connectionId = useConnectionId()
   const query = useQuery(serviceInspectQuery(useClient(), connectionId, service.id))
@@ -94,7 +93,7 @@ function Reading({ service }: { readonly service: Service }) {
       />
     )
   }
-  if (spec === undefined) return <LoadingRows label="Reading settings" rows={8} />
+  if (spec === undefined) return <LoadingRows label="Loading settings" rows={8} />
   return <Editor service={service} live={live} names={names} />
 }
 
@@ -150,9 +149,9 @@ function Editor({ service, live, names }: EditorProps) {
   const reason =
     blocked ??
     (conflicts > 0
-      ? 'Choose a value where somebody else changed the same setting'
+      ? 'Resolve the conflicting changes first'
       : changes.length === 0 && !isWrong
-        ? 'Nothing is changed yet'
+        ? 'No changes to save'
         : consent.isMissing
           ? 'Confirm that the service continues without its current data'
           : null)
@@ -205,7 +204,7 @@ function Editor({ service, live, names }: EditorProps) {
         <div className={classes.panel}>
           <div className={classes.bar}>
             <h2>Settings</h2>
-            <span className={classes.hint}>as they are now; what you change is marked</span>
+            <span className={classes.hint}>Your changes are highlighted</span>
             <TextInput
               aria-label="Find a setting"
               placeholder="Find a setting"
@@ -213,7 +212,7 @@ function Editor({ service, live, names }: EditorProps) {
               leftSection={<IconSearch size={14} stroke={1.6} aria-hidden />}
               value={query}
               onChange={(event) => setQuery(event.currentTarget.value)}
-              // Enter in a search is no wish to update.
+              // Enter in the search field must not submit the form.
               onKeyDown={(event) => event.key === 'Enter' && !event.ctrlKey && event.preventDefault()}
             />
             <SegmentedControl
@@ -255,12 +254,9 @@ function Editor({ service, live, names }: EditorProps) {
           </div>
         </div>
         {changes.length === 0 ? (
-          <OutcomePanel
-            title="No changes yet"
-            detail="What you change is listed here, with what follows from it."
-          />
+          <OutcomePanel title="No changes yet" detail="Your changes and their effects will appear here." />
         ) : known === null ? (
-          <OutcomePanel title="Computing what would happen" />
+          <OutcomePanel title="Loading preview…" />
         ) : (
           <OutcomePanel title={known.settings?.headline} detail={known.settings?.detail} foot={known.note}>
             <ChangedSettings fields={known.settings?.changed ?? []} />
@@ -314,12 +310,12 @@ function Editor({ service, live, names }: EditorProps) {
   )
 }
 
-/** What the form does not show, as the engine has it. */
+/** Raw JSON for the settings that the form has no fields for. */
 function OtherSettings({ live }: { readonly live: Json }) {
   const others = unshownIn(live)
   if (Object.keys(others).length === 0) return null
   return (
-    <FormSection title="Other settings" fields={[]} summary="no field here; they stay as they are">
+    <FormSection title="Other settings" fields={[]} summary="not editable here; kept unchanged">
       <OtherJson text={JSON.stringify(others, null, 2)} />
     </FormSection>
   )

@@ -1,4 +1,4 @@
-// One setting: its name at the left, its field, and at the right what it was and the way back.
+// One form row: a label, the input and, after an edit, the previous value with an undo button.
 import { ActionIcon, Button } from '@mantine/core'
 import { IconArrowBackUp } from '@tabler/icons-react'
 import { useId, type ReactNode } from 'react'
@@ -8,11 +8,11 @@ import typography from '../../../ui/typography.module.css'
 
 export interface FieldRowProps {
   readonly label: string
-  /** Its field in the form. */
+  /** The field's path in the form values. */
   readonly path: string
-  /** Behind the field, in few words. */
+  /** A short hint shown after the input. */
   readonly note?: ReactNode
-  /** Draws the field with this id, so that the label belongs to it. */
+  /** Renders the input. It must use this ID to be associated with the label. */
   readonly children: (id: string) => ReactNode
 }
 
@@ -40,13 +40,12 @@ export function FieldRow({ label, path, note, children }: FieldRowProps) {
 }
 
 export interface FieldListProps {
-  /** What its lines are, as in `Ports`. */
   readonly label: string
   readonly path: string
   readonly children: ReactNode
 }
 
-/** A setting of several lines, each with fields of its own. */
+/** A list setting in which each item has its own inputs. */
 export function FieldList({ label, path, children }: FieldListProps) {
   const { query, marks } = useFormFrame()
   const mark = marks.get(path)
@@ -69,14 +68,14 @@ export function Was({ label, mark }: { readonly label: string; readonly mark: Ma
     <>
       <span className={classes.was}>
         was <code title={was}>{was}</code>
-        <ActionIcon size="sm" aria-label={`Undo the change of ${label}`} onClick={undo}>
+        <ActionIcon size="sm" aria-label={`Undo the change to ${label}`} onClick={undo}>
           <IconArrowBackUp size={15} stroke={1.6} aria-hidden />
         </ActionIcon>
       </span>
       {conflict !== null && (
         <div className={classes.conflict} role="alert">
           <span>
-            Changed by somebody else meanwhile: it is <code>{conflict.theirs}</code> now.
+            Someone else changed this to <code>{conflict.theirs}</code> while you were editing.
           </span>
           <Button size="xs" variant="default" onClick={conflict.take}>
             Use theirs

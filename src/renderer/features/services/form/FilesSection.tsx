@@ -1,4 +1,4 @@
-// Secrets and configs, as files in the container. What they hold is never read here.
+// Mounts secrets and configs as files in the container. Their contents are never read here.
 import { Select, TextInput } from '@mantine/core'
 import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
 import { searched } from '../../../ui/searched.ts'
@@ -57,7 +57,7 @@ function Files({ form, field, noun, names }: FilesProps) {
             {...form.getInputProps(`${field}.${index}.name`)}
           />
           <TextInput
-            label="In the container"
+            label="Container path"
             placeholder={noun === 'secret' ? `/run/secrets/${file.name || '…'}` : `/${file.name || '…'}`}
             className={classes.wide}
             classNames={{ input: classes.mono ?? '' }}

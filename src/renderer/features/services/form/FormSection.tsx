@@ -1,4 +1,4 @@
-// One group of settings: folds, says in a few words what it holds, and counts what was changed.
+// A collapsible group of settings with a summary and a count of changes.
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
 import { formatPlural } from '../../../ui/format.ts'
@@ -7,13 +7,12 @@ import classes from './ServiceForm.module.css'
 
 export interface FormSectionProps {
   readonly title: string
-  /** What it holds, in few words. */
   readonly summary?: ReactNode
-  /** The fields of the form that are in it. */
+  /** Paths of the form fields in this section. */
   readonly fields: readonly string[]
-  /** At the right end of its head. */
+  /** Shown at the right end of the header. */
   readonly action?: ReactNode
-  /** Of a service that is there; a new one shows all. */
+  /** Whether the section starts expanded when editing. For a new service, all sections do. */
   readonly isOpen?: boolean
   readonly children: ReactNode
 }
@@ -47,7 +46,7 @@ export function FormSection({ title, summary, fields, action, isOpen = false, ch
       </div>
       {isShown && (
         <div className={classes.body} data-setting={isFound || undefined}>
-          {/* Where the title is what was looked for, all in it is shown. */}
+          {/* If the title matches the search, show the whole section. */}
           <FormFrameContext value={isFound ? { ...frame, query: '' } : frame}>{children}</FormFrameContext>
         </div>
       )}

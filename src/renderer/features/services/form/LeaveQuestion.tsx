@@ -1,4 +1,3 @@
-// Asks once before changes of a form are lost.
 import { Button, Modal } from '@mantine/core'
 import { useEffect } from 'react'
 import { useBlocker } from 'react-router'
@@ -7,7 +6,7 @@ import classes from './ServiceForm.module.css'
 
 export interface LeaveQuestionProps {
   readonly changes: number
-  /** True once they are sent. */
+  /** True once the changes are submitted, which suppresses the prompt. */
   readonly isLeaving: { readonly current: boolean }
 }
 

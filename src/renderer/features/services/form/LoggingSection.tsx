@@ -1,4 +1,3 @@
-// Where the output of the containers goes.
 import { Autocomplete } from '@mantine/core'
 import { FieldRow } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
@@ -24,14 +23,14 @@ export function LoggingSection({ form }: SectionProps) {
     <FormSection
       title="Logging"
       fields={['logDriver', 'logOptions']}
-      summary={logDriver === '' ? "each node's own driver" : <code>{logDriver}</code>}
+      summary={logDriver === '' ? 'node default' : <code>{logDriver}</code>}
     >
       <FieldRow label="Driver" path="logDriver">
         {(id) => (
           <Autocomplete
             id={id}
             w={200}
-            placeholder="each node's own"
+            placeholder="node default"
             data={drivers}
             {...form.getInputProps('logDriver')}
           />

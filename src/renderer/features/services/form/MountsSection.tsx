@@ -1,4 +1,3 @@
-// Storage: volumes, folders of the node, memory.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
@@ -32,7 +31,7 @@ export function MountsSection({ form }: SectionProps) {
             />
             {mount.type === 'tmpfs' ? (
               <TextInput
-                label="At most"
+                label="Size limit"
                 placeholder="64MiB"
                 w={110}
                 {...form.getInputProps(`mounts.${index}.size`)}
@@ -40,14 +39,14 @@ export function MountsSection({ form }: SectionProps) {
             ) : (
               <TextInput
                 label={mount.type === 'bind' ? 'Folder on the node' : 'Volume'}
-                placeholder={mount.type === 'bind' ? '/srv/data' : 'a new one'}
+                placeholder={mount.type === 'bind' ? '/srv/data' : 'anonymous volume'}
                 className={classes.wide}
                 classNames={{ input: classes.mono ?? '' }}
                 {...form.getInputProps(`mounts.${index}.source`)}
               />
             )}
             <TextInput
-              label="In the container"
+              label="Container path"
               placeholder="/data"
               className={classes.wide}
               classNames={{ input: classes.mono ?? '' }}

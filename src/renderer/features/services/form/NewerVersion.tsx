@@ -1,4 +1,4 @@
-// The newest version of an image in its registry, beside the field that it goes into.
+// A button next to the image field that fills in the newest version from the registry.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -7,12 +7,12 @@ import { keys } from '../../../api/queries.ts'
 import { useStacksBlock } from '../../people/useOwnStacks.ts'
 
 export interface NewerVersionProps {
-  /** With its tag, as in `nginx:1.27`. */
+  /** Includes the tag, such as `nginx:1.27`. */
   readonly image: string
   readonly onUse: (image: string) => void
 }
 
-/** Nothing where there is none, or where the registry does not answer. */
+/** Renders nothing if there is no newer version or the registry is not responding. */
 export function NewerVersion({ image, onUse }: NewerVersionProps) {
   const client = useClient()
   const connectionId = useConnectionId()

@@ -1,4 +1,4 @@
-// What would happen: beside the form.
+// The preview panel next to the service form.
 import type { ReactNode } from 'react'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import type { Consequence } from '../../../../shared/model/operation.ts'
@@ -8,12 +8,12 @@ export interface OutcomePanelProps {
   readonly title: ReactNode
   readonly detail?: ReactNode
   readonly foot?: string | null
-  /** What is changed, and what follows; left out until it is known. */
+  /** The changes and their effects. Omitted until the preview has loaded. */
   readonly children?: ReactNode
 }
 
 export const OutcomePanel = ({ title, detail, foot = null, children }: OutcomePanelProps) => (
-  <aside className={classes.panel} aria-label="What would happen">
+  <aside className={classes.panel} aria-label="Preview">
     <div className={classes.verdict} aria-live="polite">
       <h2>{title}</h2>
       {detail !== undefined && <p>{detail}</p>}

@@ -1,4 +1,4 @@
-// Environment, labels and the options of the log driver: lists of name and value.
+// Key-value lists: environment variables, labels and log driver options.
 import {
   ActionIcon,
   Button,
@@ -67,7 +67,7 @@ function PasteVariables({
       </Popover.Target>
       <Popover.Dropdown>
         <Textarea
-          label="Variables, one a line"
+          label="Variables, one per line"
           placeholder={'LOG_LEVEL=info\nPORT=8080'}
           autosize
           minRows={5}
@@ -102,7 +102,7 @@ export function LabelsSection({ form }: SectionProps) {
       fields={['labels', 'containerLabels']}
       summary={all === 0 ? 'none' : formatPlural(all, 'label')}
     >
-      <h3 className={classes.sub}>Of the service</h3>
+      <h3 className={classes.sub}>Service labels</h3>
       <PairRows
         form={form}
         field="labels"
@@ -110,7 +110,7 @@ export function LabelsSection({ form }: SectionProps) {
         pairs={labels}
         onChange={(pairs) => form.setFieldValue('labels', pairs)}
       />
-      <h3 className={classes.sub}>Of its containers</h3>
+      <h3 className={classes.sub}>Container labels</h3>
       <PairRows
         form={form}
         field="containerLabels"
@@ -124,16 +124,16 @@ export function LabelsSection({ form }: SectionProps) {
 
 export interface PairRowsProps extends SectionProps {
   readonly field: 'env' | 'labels' | 'containerLabels' | 'logOptions'
-  /** What one pair is, as in `label`. */
+  /** The name of one item, such as `label`. */
   readonly noun: string
   readonly placeholder?: string
   readonly pairs: readonly PairValues[]
   readonly onChange: (pairs: readonly PairValues[]) => void
-  /** Beside the button that adds one. */
+  /** Shown next to the Add button. */
   readonly children?: React.ReactNode
 }
 
-/** Whether it is hidden stays as it was at first, so that typing never changes the field. */
+/** Masking is decided on the first render, so the input type never changes while the user is typing. */
 function KnownValue(
   props: Pick<TextInputProps, 'readOnly' | 'error' | 'autoComplete' | 'onChange'> & {
     readonly 'aria-label': string
@@ -150,13 +150,13 @@ function KnownValue(
   )
 }
 
-/** Who set a label that means something to it; null: the user may change it. */
+/** Labels that a stack or Swarmdeck manages are read-only. Returns null for editable labels. */
 const keeperOf = (label: string): string | null => {
   if (label.startsWith('com.docker.stack.')) return 'set by its stack'
   return label.startsWith('swarmdeck.') ? 'set by Swarmdeck' : null
 }
 
-/** Long names, as those of labels are, go on in the next line between their parts. */
+/** Lets long names wrap after dots and underscores. */
 const brokenAtDots = (name: string) =>
   name.split(/(?<=[._])/).map((part, index) => (
     <Fragment key={index}>
@@ -165,10 +165,10 @@ const brokenAtDots = (name: string) =>
     </Fragment>
   ))
 
-/** More than these are folded, as long as they are not touched. */
+/** Further pairs are collapsed unless they have been edited. */
 const mostShown = 8
 
-/** Those that are there keep their names; what is removed stays in sight, with the way back. */
+/** Existing keys cannot be renamed. Removed pairs stay visible with an undo button. */
 export function PairRows({
   form,
   field,

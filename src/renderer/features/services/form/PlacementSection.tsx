@@ -1,4 +1,4 @@
-// Where tasks may run, what they are joined to, and what they may use.
+// The network, placement and resource sections of the service form.
 import { Autocomplete, MultiSelect } from '@mantine/core'
 import type { Network } from '../../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -25,9 +25,13 @@ export function NetworksSection({ form, networks }: NetworksSectionProps) {
       summary={joined.length === 0 ? 'none' : <code>{joined.join(', ')}</code>}
     >
       <FieldRow
-        label="Joined to"
+        label="Attached to"
         path="networks"
-        note={names.length === 0 ? 'This swarm has no overlay network but ingress yet.' : undefined}
+        note={
+          names.length === 0
+            ? 'No overlay networks yet, apart from ingress. An overlay network connects services across nodes.'
+            : undefined
+        }
       >
         {(id) => (
           <MultiSelect
@@ -117,7 +121,7 @@ function Rules({ form, field, noun, example, data }: RulesProps) {
 }
 
 export interface ResourcesSectionProps extends SectionProps {
-  /** What tasks used lately. */
+  /** The tasks' recent peak usage. */
   readonly peaks?: Peaks
 }
 
@@ -147,7 +151,6 @@ export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
   )
 }
 
-/** What this swarm's nodes could be told apart by. */
 function constraintsOf(nodes: readonly SwarmNode[]): string[] {
   const found = new Set(['node.role==manager', 'node.role==worker'])
   for (const node of nodes) {

@@ -1,4 +1,4 @@
-// How tasks are restarted, replaced and judged healthy.
+// The restart, update, rollback and health check sections of the service form.
 import { SegmentedControl, Switch, TextInput } from '@mantine/core'
 import { rowOf, type SingleField } from '../../../../shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
@@ -16,7 +16,7 @@ export function RestartSection({ form }: SectionProps) {
     <FormSection
       title="Restart"
       fields={['restart']}
-      summary={set ? `a task that ends ${what}${condition === 'none' ? '' : `, after ${delayNs}`}` : ''}
+      summary={set ? `a task that exits ${what}${condition === 'none' ? '' : `, after ${delayNs}`}` : ''}
       action={
         isNew && (
           <Switch
@@ -30,7 +30,7 @@ export function RestartSection({ form }: SectionProps) {
       {set ? (
         <SettingRows form={form} section="restart" />
       ) : (
-        <p className={classes.words}>Default: a task that ends is always replaced, after 5 s.</p>
+        <p className={classes.description}>Default: a task that exits is always replaced after 5 s.</p>
       )}
     </FormSection>
   )
@@ -64,7 +64,6 @@ interface PolicyProps extends SectionProps {
   readonly unset: string
 }
 
-/** As its field names it. */
 function choiceIn(field: SingleField, value: string): string {
   const row = rowOf(field)
   return row.kind === 'choice' ? (row.choices[value] ?? value) : value
@@ -81,7 +80,7 @@ function PolicySection({ form, field, title, unset }: PolicyProps) {
       fields={[field]}
       summary={
         set
-          ? `${pace}${/^0s?$/.test(delayNs) ? '' : `, ${delayNs} apart`}, ${order === 'start-first' ? 'new one first' : 'old one first'}; on failure: ${choiceIn(`${field}.onFailure`, onFailure).toLowerCase()}`
+          ? `${pace}${/^0s?$/.test(delayNs) ? '' : `, ${delayNs} apart`}, ${order === 'start-first' ? 'start first' : 'stop first'}; on failure: ${choiceIn(`${field}.onFailure`, onFailure).toLowerCase()}`
           : ''
       }
       action={
@@ -94,7 +93,7 @@ function PolicySection({ form, field, title, unset }: PolicyProps) {
         )
       }
     >
-      {set ? <SettingRows form={form} section={field} /> : <p className={classes.words}>{unset}</p>}
+      {set ? <SettingRows form={form} section={field} /> : <p className={classes.description}>{unset}</p>}
     </FormSection>
   )
 }
@@ -109,7 +108,7 @@ export function HealthSection({ form }: SectionProps) {
       fields={['healthcheck']}
       summary={
         kind === 'image' ? (
-          "the image's own"
+          'image default'
         ) : kind === 'none' ? (
           'none'
         ) : (
@@ -125,9 +124,9 @@ export function HealthSection({ form }: SectionProps) {
           <SegmentedControl
             aria-label="Health check"
             data={[
-              { value: 'image', label: "The image's own" },
-              { value: 'command', label: 'A command' },
-              ...(kind === 'program' ? [{ value: 'program', label: 'A program' }] : []),
+              { value: 'image', label: 'Image default' },
+              { value: 'command', label: 'Shell command' },
+              ...(kind === 'program' ? [{ value: 'program', label: 'Executable' }] : []),
               { value: 'none', label: 'None' },
             ]}
             {...form.getInputProps('healthcheck.kind')}
@@ -138,7 +137,7 @@ export function HealthSection({ form }: SectionProps) {
         <FieldRow
           label="Command"
           path="healthcheck.command"
-          note={kind === 'command' ? 'run in a shell; exit code 0 is healthy' : 'run without a shell'}
+          note={kind === 'command' ? 'runs in a shell; exit code 0 means healthy' : 'runs without a shell'}
         >
           {(id) => (
             <TextInput

@@ -22,14 +22,14 @@ export function PortsSection({ form }: SectionProps) {
           <div key={index} className={classes.item} role="group" aria-label={`Port ${index + 1}`}>
             <NumberInput
               label="Published"
-              placeholder="any free"
+              placeholder="automatic"
               hideControls
               clampBehavior="none"
               w={110}
               {...form.getInputProps(`ports.${index}.published`)}
             />
             <NumberInput
-              label="In the container"
+              label="Container port"
               hideControls
               clampBehavior="none"
               w={110}

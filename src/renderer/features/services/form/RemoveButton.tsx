@@ -1,15 +1,14 @@
-// Takes one line out of a list in the form.
 import { ActionIcon } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import classes from './ServiceForm.module.css'
 
 export interface RemoveButtonProps {
-  /** As in `port`. */
+  /** The name of one item, such as `port`. */
   readonly noun: string
   readonly onClick: () => void
-  /** From 1. */
+  /** 1-based. */
   readonly position: number
-  /** Whether the fields beside it have labels above them. */
+  /** Whether the neighboring inputs have labels above them, which affects alignment. */
   readonly labelled?: boolean
 }
 

@@ -1,4 +1,4 @@
-// Fields of settings with one value, as their table says.
+// Renders single-value settings from their definitions in the settings table.
 import { NumberInput, Select, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { at, textOf } from '../../../../shared/util/json.ts'
@@ -15,7 +15,7 @@ import typography from '../../../ui/typography.module.css'
 
 export interface SettingRowsProps extends SectionProps {
   readonly section: SettingSection
-  /** In place of what the table says behind the field. */
+  /** Overrides the hints from the settings table. */
   readonly notes?: Partial<Record<SingleField, string | undefined>>
 }
 

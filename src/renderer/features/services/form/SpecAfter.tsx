@@ -1,4 +1,4 @@
-// The whole spec as it would be, with the lines that change marked.
+// Shows the resulting spec as JSON and highlights the changed lines.
 import { at, isRecord, stable, type Json } from '../../../../shared/util/json.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import classes from './ServiceForm.module.css'
@@ -36,7 +36,7 @@ interface Line {
   readonly isNew: boolean
 }
 
-/** As `JSON.stringify` writes it with an indent of 2, each line with whether `before` lacks it at its place. */
+/** Formats like `JSON.stringify` with an indent of 2, and flags the lines that differ from `before`. */
 export function linesOf(value: unknown, before: unknown, indent = '', start = '', end = ''): readonly Line[] {
   const isList = Array.isArray(value)
   const items: ReadonlyArray<readonly [start: string, item: unknown, before: unknown]> = isList
@@ -59,6 +59,6 @@ export function linesOf(value: unknown, before: unknown, indent = '', start = ''
   ]
 }
 
-/** The same item of the list before, wherever it stood there. */
+/** Ignores position, so reordered items are not highlighted. */
 const like = (item: unknown, before: unknown): unknown =>
   Array.isArray(before) ? before.find((each) => stable(each) === stable(item)) : undefined

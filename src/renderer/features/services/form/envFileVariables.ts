@@ -1,6 +1,4 @@
-// Variables as a `.env` file has them, pasted into the form. Pure.
-
-/** `export`, comments and quotes are understood; nothing is filled in. Of a name that is there twice, the last value counts. */
+/** Supports `export`, comments and quotes, but not interpolation. For duplicate names, the last value wins. */
 export function envFileVariables(text: string): ReadonlyArray<readonly [name: string, value: string]> {
   const found = text.split(/\r?\n/).flatMap((line) => {
     const [, name, rest] = /^\s*(?:export\s+)?([^\s=#]+)\s*=\s*(.*?)\s*$/.exec(line) ?? []

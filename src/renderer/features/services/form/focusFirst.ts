@@ -1,6 +1,5 @@
-// The first refused field gets the focus, so that nobody has to look for it.
 import type { ServiceForm } from './formTypes.ts'
 
-/** Waits until the section that holds it is unfolded. */
+/** Waits one frame so that the field's section can expand first. */
 export const focusFirst = (form: ServiceForm, errors: Readonly<Record<string, unknown>>): void =>
   void requestAnimationFrame(() => form.getInputNode(Object.keys(errors)[0] ?? '')?.focus())

@@ -1,12 +1,11 @@
-// What the sections of the form know of the page around them.
+// Page state that all sections of the service form share.
 import { createContext, useContext } from 'react'
 
-/** A setting that was changed. */
 export interface Mark {
-  /** What it was, in few words. */
+  /** The previous value, formatted for display. */
   readonly was: string
   readonly undo: () => void
-  /** Somebody else changed it meanwhile: one of the two values has to go. */
+  /** Set if someone else changed the same setting. The user must choose one of the two values. */
   readonly conflict: {
     readonly theirs: string
     readonly take: () => void
@@ -15,13 +14,12 @@ export interface Mark {
 }
 
 export interface FormFrame {
-  /** A new service has nothing that could be marked. */
+  /** Changes are not highlighted for a new service. */
   readonly isNew: boolean
-  /** What was typed into "Find a setting". */
+  /** The text in the "Find a setting" field. */
   readonly query: string
-  /** By the field's path, as in `limits.memory` or `env.LOG_LEVEL`. */
+  /** Keyed by field path, such as `limits.memory` or `env.LOG_LEVEL`. */
   readonly marks: ReadonlyMap<string, Mark>
-  /** Paths of the fields that were refused. */
   readonly wrong: readonly string[]
 }
 
@@ -29,13 +27,13 @@ export const newService: FormFrame = { isNew: true, query: '', marks: new Map(),
 export const FormFrameContext = createContext<FormFrame>(newService)
 export const useFormFrame = (): FormFrame => useContext(FormFrameContext)
 
-/** Those of a field and of what is in it. */
+/** Includes changes to nested fields. */
 export const marksOf = (
   { marks }: FormFrame,
   field: string,
 ): ReadonlyArray<readonly [path: string, mark: Mark]> => [...marks].filter(([path]) => isWithin(path, field))
 
-/** As `ports.0.target` in `ports`. */
+/** For example, `ports.0.target` is within `ports`. */
 export const isWithin = (path: string, field: string): boolean =>
   path === field || path.startsWith(`${field}.`)
 

@@ -1,4 +1,3 @@
-// The form as its sections see it.
 import type { UseFormReturnType } from '@mantine/form'
 import type { FormValues } from './formValues.ts'
 

@@ -15,7 +15,7 @@ describe('the create form', () => {
     expect(Object.keys(errorsOf({ name: '', image: '' })).sort()).toEqual(['image', 'name'])
   })
 
-  it('names what is still missing', () => {
+  it('lists the missing fields', () => {
     const words = (change: Partial<FormValues>) => missingInWords(errorsOf(change), { ...good, ...change })
     const port = { published: '', target: '', protocol: 'tcp', mode: 'ingress' } as const
     expect(words({ name: '', image: '' })).toBe('name and image are set')
@@ -60,16 +60,16 @@ describe('the create form', () => {
     ['update.delayNs', { update: { ...emptyForm.update, set: true, delayNs: '10' } }],
     ['update.maxFailureRatio', { update: { ...emptyForm.update, set: true, maxFailureRatio: '120' } }],
     ['healthcheck.command', { healthcheck: { ...emptyForm.healthcheck, kind: 'command' } }],
-  ] as const)('refuses a bad value at the field %s', (field, change) => {
+  ] as const)('rejects an invalid value in the field %s', (field, change) => {
     expect(errorsOf(change as Partial<FormValues>)).toHaveProperty([field])
   })
 
-  it('refuses the same published port twice, at the second', () => {
+  it('reports a duplicate published port on the second entry', () => {
     const port = { published: 80, target: 80, protocol: 'tcp', mode: 'ingress' } as const
     expect(errorsOf({ ports: [port, port] })).toHaveProperty(['ports.1.published'])
   })
 
-  it('turns units into what the engine counts', () => {
+  it('converts values to Docker’s units', () => {
     const result = toDraft({
       ...good,
       limits: { ...emptyForm.limits, nanoCpus: '0.5', memoryBytes: '512MiB' },
@@ -85,7 +85,7 @@ describe('the create form', () => {
     })
   })
 
-  it('asks nothing of replicas when the service is global', () => {
+  it('does not validate replicas for a global service', () => {
     expect(toDraft({ ...good, mode: 'global', replicas: 'x', maxPerNode: '' })).toHaveProperty('draft')
   })
 })

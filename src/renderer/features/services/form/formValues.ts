@@ -1,4 +1,4 @@
-// What the form of a service holds: text as typed. For a new one, turned into a ServiceDraft, or into the reason at each field.
+// The raw values of the service form, and their conversion to a ServiceDraft or to field errors.
 import { at, textOf, withAt } from '../../../../shared/util/json.ts'
 import { serviceDraft, type ServiceDraft } from '../../../../shared/model/serviceSpec.ts'
 import { kinds } from '../../../../shared/services/settingKinds.ts'
@@ -14,7 +14,7 @@ import { shellWords } from '../../../../shared/text/shellWords.ts'
 import { parseBytes } from '../../../../shared/text/units.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 
-/** Settings with one value, as text, each at the path of its name: `user`, `limits.nanoCpus`. */
+/** Single-value settings as text, nested by their dotted names, such as `user` or `limits.nanoCpus`. */
 type TypedSettings = {
   readonly [Field in Exclude<SingleField, `${string}.${string}`>]: string
 } & {
@@ -29,7 +29,7 @@ export interface MountValues {
   readonly target: string
   readonly readOnly: boolean
   readonly size: string
-  /** Where it is mounted now, of a mount that is there. */
+  /** The original target of an existing mount. */
   readonly was?: string
 }
 
@@ -39,18 +39,18 @@ export interface FileValues {
   readonly target: string
   readonly uid: string
   readonly gid: string
-  /** Octal, as in `0444`. */
+  /** Octal, such as `0444`. */
   readonly mode: string
 }
 
 export interface PairValues {
   readonly key: string
   readonly value: string
-  /** It is there: its key stays as it is. */
+  /** True if the pair already exists, in which case its key is read-only. */
   readonly known?: boolean
 }
 
-/** A policy of a new service is the engine's default unless it is set. */
+/** A new service uses Docker's default policy unless `set` is true. */
 interface Policy {
   readonly set: boolean
 }
@@ -77,19 +77,19 @@ export type FormValues = TypedSettings & {
   readonly update: Policy
   readonly rollback: Policy
   readonly healthcheck: {
-    /** `program`: without a shell; offered only where the service has it. */
+    /** `program` runs without a shell. It is offered only if the service already uses that form. */
     readonly kind: 'image' | 'none' | 'command' | 'program'
     readonly command: string
   }
   readonly withRegistryAuth: boolean
   readonly secrets: readonly FileValues[]
   readonly configs: readonly FileValues[]
-  /** Empty: the engine's default driver. */
+  /** Empty for the node's default driver. */
   readonly logDriver: string
   readonly logOptions: readonly PairValues[]
 }
 
-/** The form with settings of one value as text: what is not set stays empty, or shows what the engine does then. */
+/** Adds the single-value settings as text. An unset setting is empty or shows Docker's default. */
 export const withTyped = (values: object, valueOf: (field: SingleField) => unknown): FormValues =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- each field of the table is put at its path
   singleFields.reduce<Readonly<Record<string, unknown>>>(
@@ -127,9 +127,9 @@ export const emptyForm = withTyped(
 const fieldWords: Readonly<Record<string, string>> = {
   'ports.target': 'container port',
   'ports.published': 'published port',
-  'mounts.source': 'source of the mount',
-  'mounts.target': 'path of the mount',
-  'env.name': 'name of the variable',
+  'mounts.source': 'mount source',
+  'mounts.target': 'mount path',
+  'env.name': 'variable name',
   replicas: 'number of replicas',
 }
 
@@ -141,14 +141,14 @@ const valueAt = (values: FormValues, path: string): unknown =>
       values,
     )
 
-/** What keeps the form from being read, as in `the container port is set` or `the CPU limit is valid`. */
+/** Returns a clause to follow "once", such as `the container port is set` or `the CPU limit is valid`. */
 export function missingInWords(errors: FieldErrors, values: FormValues): string {
   const paths = Object.keys(errors)
   const isEmpty = paths.every((path) => valueAt(values, path) === '')
   const words = new Set(
     paths.map((path) => {
       const field = path.replaceAll(/\.\d+/g, '')
-      // As in `CPU limit` and `memory limit`
+      // Lowercase the label unless it starts with an acronym: `memory limit`, but `CPU limit`.
       const label = isSingle(field)
         ? rowOf(field).label.replace(/^.(?=[a-z])/, (first) => first.toLowerCase())
         : null
@@ -162,13 +162,12 @@ export function missingInWords(errors: FieldErrors, values: FormValues): string 
   return `${listed} ${all.length === 1 ? 'is' : 'are'} ${isEmpty ? 'set' : 'valid'}`
 }
 
-/** Reads the form. Exactly one of the two is there: the draft, or at least one error at its field. */
 export function toDraft(
   values: FormValues,
 ): { readonly draft: ServiceDraft } | { readonly errors: FieldErrors } {
   const errors: Record<string, string> = {}
   const read = reader(errors)
-  /** Of the settings that begin so; what is left empty is as the engine does it, or zero. */
+  /** Reads all settings with this prefix. Empty fields get Docker's default, or zero. */
   const part = (name: string): Record<string, unknown> =>
     Object.fromEntries(
       singleFields
@@ -221,7 +220,7 @@ export function toDraft(
   return { errors }
 }
 
-/** What a draft says where nothing was typed. */
+/** The draft value for an empty field. */
 function defaultOf(field: SingleField): unknown {
   const { kind, unset } = rowOf(field)
   const read = kinds[kind].read(unset)
@@ -231,7 +230,7 @@ function defaultOf(field: SingleField): unknown {
 
 export type Reader = ReturnType<typeof reader>
 
-/** Reads text by its kind; what is wrong goes into `errors`, by field. */
+/** The parsers record validation failures in `errors`, keyed by field path. */
 export function reader(errors: Record<string, string>) {
   const refuse = (field: string, reason: string) => {
     errors[field] ??= reason
@@ -251,7 +250,7 @@ export function reader(errors: Record<string, string>) {
       /^[0-7]{1,4}$/.test(value.trim())
         ? Number.parseInt(value, 8)
         : refuse(field, 'Enter a file mode such as 0444.'),
-    /** Null: not set. */
+    /** Returns null if the field is empty. */
     single: (field: SingleField, values: FormValues): unknown => {
       const result = kinds[settings[field].kind].read(textOf(at(values, ...field.split('.'))))
       if ('value' in result) return result.value
@@ -268,8 +267,9 @@ export function reader(errors: Record<string, string>) {
       const seen = new Set<string>()
       for (const [index, { key }] of entries.entries()) {
         if (key.trim() === '') refuse(`${field}.${index}.key`, 'Enter a key.')
-        else if (/[\s=]/.test(key.trim())) refuse(`${field}.${index}.key`, 'A key has no spaces and no =.')
-        else if (seen.has(key.trim())) refuse(`${field}.${index}.key`, `${key.trim()} is there twice.`)
+        else if (/[\s=]/.test(key.trim()))
+          refuse(`${field}.${index}.key`, 'A key cannot contain spaces or =.')
+        else if (seen.has(key.trim())) refuse(`${field}.${index}.key`, `${key.trim()} is listed twice.`)
         seen.add(key.trim())
       }
       return Object.fromEntries(entries.map(({ key, value }) => [key.trim(), value]))
@@ -288,7 +288,7 @@ function mountDraft(mount: MountValues, index: number, read: Reader) {
   return { type: mount.type, source: mount.source, target: mount.target, readOnly: mount.readOnly }
 }
 
-/** The draft's path of a field as the form's. */
+/** Maps a path in the draft to the matching form field. */
 const formPath = (path: readonly PropertyKey[]): string =>
   path
     .map(String)

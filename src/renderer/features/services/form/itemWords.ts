@@ -1,7 +1,7 @@
-// One line of a list in the form, in few words: where the list is folded, and where it says what it was.
+// Formats a list item for section summaries and for the previous value of an edited field.
 import { isRecord, textOf } from '../../../../shared/util/json.ts'
 
-/** As in `8080:80/tcp`, `/data`, `db-password` or `LOG=info`. */
+/** For example, `8080:80/tcp`, `/data`, `db-password` or `LOG=info`. */
 export function itemWords(item: unknown): string {
   if (!isRecord(item)) return String(item)
   if ('protocol' in item) {

@@ -23,8 +23,8 @@ const spec: Json = {
 const form = formOf(spec, names)
 const edit = (change: Partial<FormValues>) => editsOf(spec, { ...form, ...change }, names)
 
-describe('the form of a service that is there', () => {
-  it('changes nothing as long as nothing is typed', () => {
+describe('editing an existing service', () => {
+  it('produces no changes until a field is edited', () => {
     expect(edit({})).toEqual({ changes: [], errors: {} })
   })
 
@@ -50,13 +50,13 @@ describe('the form of a service that is there', () => {
     expect(edit(typed)).toEqual({ changes: [expect.objectContaining(change)], errors: {} })
   })
 
-  it('has no change where the old value is typed in other words', () => {
+  it('produces no change for an equivalent value', () => {
     expect(edit({ limits: { ...form.limits, nanoCpus: '0.250', memoryBytes: '0.75GiB' } }).changes).toEqual(
       [],
     )
   })
 
-  it('says what is wrong at its field, and only of what was touched', () => {
+  it('reports errors only on edited fields', () => {
     const port = { published: '70000', target: 80, protocol: 'tcp', mode: 'ingress' } as const
     expect(
       Object.keys(
@@ -72,7 +72,7 @@ describe('the form of a service that is there', () => {
     expect(editsOf(odd, formOf(odd, names), names).errors).toEqual({})
   })
 
-  it('never shows what a password was', () => {
+  it('masks the previous value of a password', () => {
     const secret = { ...spec, TaskTemplate: { ContainerSpec: { Env: ['DB_PASSWORD=hush'] } } }
     const before = formOf(secret, names)
     const { changes } = editsOf(secret, { ...before, env: [] }, names)
@@ -80,10 +80,10 @@ describe('the form of a service that is there', () => {
   })
 })
 
-describe('when somebody else changes the service', () => {
+describe('when someone else changes the service', () => {
   const theirs = { ...spec, Mode: { Replicated: { Replicas: 9 } }, Labels: {} }
 
-  it('only what was touched by both is a conflict', () => {
+  it('reports a conflict only for settings that both sides changed', () => {
     const { changes } = edit({ replicas: 4, image: 'web:2' })
     const conflicts = conflictsIn(theirs, changes, names)
     expect(conflicts).toEqual([{ field: 'replicas', from: 2, to: 4 }])
@@ -91,7 +91,7 @@ describe('when somebody else changes the service', () => {
     expect([seen.replicas, seen.labels, seen.image]).toEqual([2, [], 'registry:5000/web:1'])
   })
 
-  it('untouched pairs follow, touched ones stay', () => {
+  it('updates unedited pairs and keeps edited ones', () => {
     const pairs = (all: Record<string, string>, known = true) =>
       Object.entries(all).map(([key, value]) => ({ key, value, known }))
     const typed = [...pairs({ kept: 'mine', same: '1' }), ...pairs({ new: 'x' }, false)]

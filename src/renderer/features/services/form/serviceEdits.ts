@@ -1,4 +1,4 @@
-// What was changed in the form of a service that is there, and what becomes of it when somebody else changes the service. Pure.
+// Converts edits in the service form to changes, and merges them with concurrent changes to the service.
 import { textOf, type Json } from '../../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { serviceChange, type PairField, type ServiceChange } from '../../../../shared/model/serviceChange.ts'
@@ -17,17 +17,17 @@ import { formFields, isExtra, formOf, isTouched, textAt, type FormField } from '
 
 export interface ServiceEdits {
   readonly changes: readonly ServiceChange[]
-  /** By the path of the field; only of what was touched. */
+  /** Keyed by field path. Includes only edited fields. */
   readonly errors: FieldErrors
 }
 
 export const pairFields = ['env', 'labels', 'containerLabels'] as const
 
-/** The pairs of a list by their keys. */
+/** Returns the list as key-value pairs. The form stores `env` with `name` instead of `key`. */
 export const pairsAt = (values: FormValues, field: PairField): readonly PairValues[] =>
   field === 'env' ? values.env.map(({ name, ...rest }) => ({ key: name, ...rest })) : values[field]
 
-/** @param seen the spec that the user began with: each change says what it was there */
+/** @param baseline the spec that the user started from. It provides the `from` value of each change. */
 export function editsOf(seen: Json, values: FormValues, names: SpecNames): ServiceEdits {
   const before = formOf(seen, names)
   const errors: Record<string, string> = {}
@@ -38,9 +38,9 @@ export function editsOf(seen: Json, values: FormValues, names: SpecNames): Servi
     const parsed = serviceChange.safeParse({ ...change, from })
     if (!parsed.success) {
       const isTold = Object.keys(errors).some((each) => isOf(each)(path))
-      if (!isTold) errors[path] = parsed.error.issues[0]?.message ?? 'This value is not possible.'
+      if (!isTold) errors[path] = parsed.error.issues[0]?.message ?? 'This value is not valid.'
     }
-    // As in 1024 MiB for 1 GiB.
+    // Skip equivalent values, such as 1024 MiB and 1 GiB.
     else if (!isSameSetting(change, from, parsed.data.to)) changes.push(parsed.data)
   }
   const touched = formFields.filter((each) => isTouched(each, before, values))
@@ -56,9 +56,9 @@ export function editsOf(seen: Json, values: FormValues, names: SpecNames): Servi
     const keys = new Set<string>()
     for (const [index, { key, known = false }] of pairs.entries()) {
       const path = `${field}.${index}.${field === 'env' ? 'name' : 'key'}`
-      if (keys.has(key)) errors[path] = `${key} is there twice.`
+      if (keys.has(key)) errors[path] = `${key} is listed twice.`
       else if (!known && /^$|[\s=]/.test(key))
-        errors[path] = key === '' ? 'Enter a name.' : 'No spaces and no =.'
+        errors[path] = key === '' ? 'Enter a name.' : 'A name cannot contain spaces or =.'
       keys.add(key)
     }
     const was = new Map(pairsIn(seen, field))
@@ -71,7 +71,7 @@ export function editsOf(seen: Json, values: FormValues, names: SpecNames): Servi
   return { changes, errors }
 }
 
-/** What a new service is to have besides its draft. */
+/** The settings of a new service that have no field in ServiceDraft. */
 export function extraSettings(values: FormValues, names: SpecNames): ServiceEdits {
   const { changes, errors } = editsOf({}, values, names)
   const extra = formFields.filter(
@@ -86,7 +86,7 @@ export function extraSettings(values: FormValues, names: SpecNames): ServiceEdit
   }
 }
 
-/** The changes that the engine would refuse, since the setting is another by now than `from`. */
+/** Finds the changes that would be rejected because the live value no longer matches `from`. */
 export const conflictsIn = (
   live: Json,
   changes: readonly ServiceChange[],
@@ -94,14 +94,14 @@ export const conflictsIn = (
 ): readonly ServiceChange[] =>
   changes.filter((change) => !isSameSetting(change, settingIn(live, change, names), change.from))
 
-/** The live spec, but what was touched is as the user saw it. */
+/** Returns the live spec, with each edited setting reset to the value that the user started from. */
 export const stillSeen = (live: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {
     const before = serviceChange.safeParse({ ...change, to: change.from ?? null })
     return before.success ? withSetting(spec, before.data, names) : spec
   }, live)
 
-/** Pairs after the service was changed by somebody else: touched ones stay as typed, the others follow. */
+/** A three-way merge: edited pairs keep the user's value, and all others take the live value. */
 export function followedPairs(
   typed: readonly PairValues[],
   seen: readonly PairValues[],
@@ -123,11 +123,10 @@ export function followedPairs(
   return [...kept, ...others]
 }
 
-/** The field of the form that a change comes from. */
 export const fieldOf = (change: ServiceChange): FormField | undefined =>
   formFields.find(({ setting }) => setting === change.field)
 
-/** What a setting was, in few words: beside its field. */
+/** Formats the changed setting's value in `form` for display next to its field. */
 export function wasInWords(change: ServiceChange, form: FormValues): string {
   if ('name' in change) {
     const value = pairsAt(form, change.field).find(({ key }) => key === change.name)?.value
@@ -142,7 +141,7 @@ export function wasInWords(change: ServiceChange, form: FormValues): string {
   return change.field === 'image' ? versionOf(text, change.to) : text
 }
 
-/** The tag alone where only that is another. */
+/** Returns just the tag if the two images differ only in their tags. */
 function versionOf(image: string, other: string): string {
   const [was, is] = [imageParts(image), imageParts(other)]
   return was.registry === is.registry && was.name === is.name ? was.tag || 'latest' : image

@@ -1,4 +1,4 @@
-// The form of a service that is there: its spec as text, and what was typed as changes of that spec. Pure.
+// Converts between the spec of an existing service and the form values.
 import { at, listOf, numberOf, stable, textOf, type Json } from '../../../../shared/util/json.ts'
 import type { PairField, SettingField } from '../../../../shared/model/serviceChange.ts'
 import {
@@ -16,7 +16,7 @@ import { kinds } from '../../../../shared/services/settingKinds.ts'
 import { settings, singleFields } from '../../../../shared/services/settings.ts'
 import { withTyped, type FileValues, type FormValues, type PairValues, type Reader } from './formValues.ts'
 
-/** The form as the spec has it. What is not set stays empty, or shows what the engine does then. */
+/** An unset setting is empty or shows Docker's default. */
 export function formOf(spec: Json, names: SpecNames): FormValues {
   const value = (field: SettingField): unknown => settingIn(spec, { field }, names)
   const texts = (field: SettingField): string[] => listOf(value(field)).map(textOf)
@@ -53,7 +53,7 @@ export function formOf(spec: Json, names: SpecNames): FormValues {
     logOptions: Object.entries(log?.options ?? {}).map(([key, each]) => ({ key, value: each, known: true })),
   }
   return withTyped(values, (field) => {
-    // Without a policy one task at a time is replaced; in a policy, no number means all at once.
+    // With no policy, parallelism is 1. Within a policy, a missing value means 0 (all at once).
     const isAll = field.endsWith('.parallelism') && at(spec, settings[field].at[0]) !== undefined
     return value(field) ?? (isAll ? 0 : null)
   })
@@ -71,7 +71,7 @@ const fileValues = ({ mode, ...file }: ReturnType<typeof filesIn>[number]): File
   mode: `0${mode.toString(8)}`,
 })
 
-/** A setting, the fields of the form that it is typed into, and how it is read. */
+/** Maps a setting to its form fields and its parser. */
 export interface FormField {
   readonly setting: Exclude<SettingField, PairField>
   readonly paths: readonly [string, ...string[]]
@@ -147,12 +147,11 @@ export const formFields: readonly FormField[] = [
   },
 ]
 
-/** Those that a ServiceDraft has a field of its own for; all others go along as changes. */
+/** Settings with their own field in ServiceDraft. All others are sent as additional changes. */
 const draftFields =
   /^(?:image|replicas|command|args|ports|mounts|networks|constraints|maxPerNode|healthcheck\..*|(?:update|rollback|reservations)\..*|limits\.(?:nanoCpus|memoryBytes)|restart\.(?:condition|delayNs|maxAttempts))$/
 export const isExtra = ({ setting }: Pick<FormField, 'setting'>): boolean => !draftFields.test(setting)
 
-/** What a field of the form holds. */
 export const textAt = (values: FormValues, path: string): unknown => at(values, ...path.split('.')) ?? null
 export const isTouched = ({ paths }: FormField, before: FormValues, values: FormValues): boolean =>
   paths.some((path) => stable(textAt(before, path)) !== stable(textAt(values, path)))

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { peakOf } from './usePeaks.ts'
 
-it('the peak is that of one task, over the time that was recorded', () => {
+it('reports the peak of a single task over the recorded period', () => {
   const minute = 60_000
   const history = {
     times: [0, minute, 2 * minute, 3 * minute],

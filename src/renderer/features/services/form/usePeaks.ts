@@ -1,4 +1,4 @@
-// The most that one task of a service used lately: beside its limits.
+// The highest recent usage of any one task, shown next to the service's resource limits.
 import { useQuery } from '@tanstack/react-query'
 import type { MetricsHistory } from '../../../../shared/model/metrics.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -6,7 +6,7 @@ import { useConnectionId } from '../../../api/cluster.ts'
 import { metricsQuery } from '../../../api/queries.ts'
 import { formatAge, formatBytes, formatCores } from '../../../ui/format.ts'
 
-/** As in `peak 118 MiB in 24 h`; undefined where nothing was recorded. */
+/** For example, `peak 118 MiB in 24 h`. Undefined if there are no metrics. */
 export interface Peaks {
   readonly memory?: string | undefined
   readonly cpu?: string | undefined
@@ -18,7 +18,7 @@ export function usePeaks(serviceId: string): Peaks {
   if (data === undefined) return {}
   return {
     memory: peakOf(data, 'memory', formatBytes),
-    // 100 is one core.
+    // 100% is one core.
     cpu: peakOf(data, 'cpu', (percent) => formatCores(percent * 1e7)),
   }
 }
@@ -28,7 +28,7 @@ export function peakOf(
   measure: 'cpu' | 'memory',
   words: (amount: number) => string,
 ): string | undefined {
-  // The line without a name is all tasks together.
+  // The unnamed series is the total of all tasks.
   const tasks = series[measure].filter(({ name }) => name !== '')
   const known = tasks.flatMap(({ values }) => values.flatMap((value) => value ?? []))
   const first = times.find((_, index) => tasks.some(({ values }) => typeof values[index] === 'number'))

@@ -1,4 +1,4 @@
-// The form of a service that is there: what was touched stays as typed, all else follows the live service.
+// Form state for editing a service. Edited fields keep the user's input, and the rest track the live service.
 import { useForm } from '@mantine/form'
 import { useEffect, useEffectEvent, useMemo, useState } from 'react'
 import { stable, type Json } from '../../../../shared/util/json.ts'
@@ -24,14 +24,14 @@ import { formFields, formOf, isTouched, textAt } from './specForm.ts'
 export interface ServiceEdit extends ServiceEdits {
   readonly form: ServiceForm
   readonly marks: ReadonlyMap<string, Mark>
-  /** Settings that somebody else changed too. */
+  /** The number of edited settings that someone else also changed. */
   readonly conflicts: number
   readonly undoAll: () => void
 }
 
-/** @param live the spec as the engine has it now */
+/** @param live the service's current spec */
 export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
-  // What the user looked at: the live spec, but for touched settings that somebody else has changed since.
+  // The live spec, except that edited settings keep the value that the user started from.
   const [seen, setSeen] = useState(live)
   const form = useForm<FormValues>({
     initialValues: formOf(live, names),
@@ -92,7 +92,7 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
         },
       ]),
     )
-    // The form is another object with each render; its setters always reach the present values.
+    // `form` changes identity on every render, but its setters always operate on the current values.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [changes, conflicts, seen, live, names, values])
 
@@ -109,7 +109,7 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
   }
 }
 
-/** Where the form marks it. */
+/** The path of the field to highlight for a change. */
 function pathOf(change: ServiceChange, before: FormValues, values: FormValues): string {
   if ('name' in change) return `${change.field}.${change.name}`
   const paths = fieldOf(change)?.paths ?? []
@@ -126,7 +126,7 @@ function setPairs(form: ServiceForm, field: PairField, pairs: readonly PairValue
   } else form.setFieldValue(field, pairs)
 }
 
-/** With the pair as it was; without it where there was none. */
+/** Restores the previous pair, or removes the key if there was none. */
 function withPair(
   pairs: readonly PairValues[],
   key: string,

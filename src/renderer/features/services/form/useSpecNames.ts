@@ -1,10 +1,10 @@
-// The networks, secrets and configs of the cluster at hand, which a service names by id.
+// The names and IDs of the current cluster's networks, secrets and configs. Service specs refer to them by ID.
 import { useMemo } from 'react'
 import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
 import { useCluster } from '../../../api/cluster.ts'
 import { useObjects } from '../../secrets/useObjects.ts'
 
-/** Secrets and configs are empty until they are read. */
+/** The secret and config lists are empty while loading. */
 export function useSpecNames(): SpecNames {
   const { connection, networks } = useCluster()
   const { objects } = useObjects(connection.id)
