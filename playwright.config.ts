@@ -1,6 +1,8 @@
-// End-to-end specs. They run in Electron, except those tagged @browser, which test the browser host in Chromium.
-// `npm test` and `npm run test:all` build and start labs first. Specs tagged @demo also run without a lab:
-// `npx playwright test --grep @demo`.
+// End-to-end specs. By default, a spec runs in Electron against the demo engine, in `npm run test:all`. Tags change that:
+//   @lab      runs against real Docker
+//   @core     also runs in `npm test`
+//   @browser  runs in Chromium, on the browser host
+// After a build, `npx playwright test --grep-invert @lab` runs the specs that need no lab.
 import { defineConfig } from '@playwright/test'
 import { chromiumFlags, findChromium } from './e2e/chromium.ts'
 import type { HostOptions } from './e2e/fixtures/swarmdeck.ts'
@@ -12,14 +14,13 @@ const hasElectron = process.env.SWARMDECK_NO_ELECTRON === undefined
 export default defineConfig<object, HostOptions>({
   testDir: 'e2e/specs',
   outputDir: 'test-results',
-  // One spec at a time on a lab: specs cut cables and drain nodes. And no second try, because a spec that fails now and then
-  // is a fault to be found.
+  // Specs on one lab would disturb each other, and retries would hide flaky specs.
   workers: 1,
   retries: 0,
   fullyParallel: false,
   forbidOnly: process.env.CI !== undefined,
   timeout: 180_000,
-  // Patience, not speed: on a busy machine the engines of a lab take their time.
+  // Docker is slow on a busy machine.
   expect: { timeout: 30_000 },
   reporter: [
     ['list'],
@@ -34,10 +35,9 @@ export default defineConfig<object, HostOptions>({
     // Electron then shows its save dialog, as it does for users. Specs that read a download turn this on.
     acceptDownloads: false,
     screenshot: 'only-on-failure',
-    // Recording every page takes more of two cores than the specs themselves; what a failure looked like is kept all the
-    // same, in words and as a picture. To see how it came there: SWARMDECK_TRACE=1.
+    // Tracing uses more CPU than the specs. Turn it on with SWARMDECK_TRACE=1.
     trace: process.env.SWARMDECK_TRACE === undefined ? 'off' : 'retain-on-failure',
-    // Nothing that turns for ever is drawn for nobody.
+    // Endless animations use a lot of CPU.
     contextOptions: { reducedMotion: 'reduce' },
     launchOptions: { args: chromiumFlags, ...(chromium === null ? {} : { executablePath: chromium }) },
   },
@@ -51,7 +51,7 @@ export default defineConfig<object, HostOptions>({
       use: {
         browserName: 'chromium',
         hostKind: 'browser',
-        // What a reader's click allows, a page without a window must be told.
+        // Headless Chromium cannot prompt for these.
         permissions: ['clipboard-read', 'clipboard-write'],
       },
     },

@@ -56,11 +56,11 @@ async function specs(hosts: SpecHosts): Promise<void> {
   // Windows on one display would take the focus and the clipboard from each other.
   const workers = needsVirtualDisplay() ? Math.min(availableParallelism(), 4) : 1
   await Promise.all([
-    part('e2e', () => playwright('demo', hosts, { tag: 'demo', grep, show: true, workers })),
+    part('e2e', () => playwright('demo', hosts, { tag: 'core', engine: 'demo', grep, show: true, workers })),
     useLab
       ? core.then(() =>
           part('e2e', () =>
-            onLab((env) => playwright('smoke', hosts, { tag: 'smoke', grep, show: true, env })),
+            onLab((env) => playwright('smoke', hosts, { tag: 'core', engine: 'lab', grep, show: true, env })),
           ),
         )
       : null,

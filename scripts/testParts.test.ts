@@ -8,7 +8,7 @@ test.each([
   ["it('x', { tags: 'core' }, () => mount('data'))", false],
   ["it('x', { tags: ['core'] }, () => mount(['data']))", false],
   ["it('x', { tags: ['databases'] }, run)", false],
-  ["test('x', { tag: ['@demo', '@data'] }, run)", true],
+  ["test('x', { tag: ['@lab', '@data'] }, run)", true],
   ["test('x', { tag: '@databases' }, run)", false],
 ])('finds the tag "data" in %j: %s', (source, expected) => {
   expect(hasTag(source, 'data')).toBe(expected)
@@ -27,16 +27,16 @@ test.each([
   expect(isSelected(file, selectors)).toBe(expected)
 })
 
-const demoTest = "test('a', { tag: '@demo' }, async ({ swarm }) => {})\n"
+const labTest = "test('a', { tag: '@lab' }, async ({ swarm }) => {})\n"
 
 test.each([
   ['a.slow.test.ts', '', 'none', []],
   ['a.lab.ts', "hasLab; labScript('databases', 'newer')", 'provided', ['databases-newer']],
   ['a.lab.ts', "canStartLab; noBase('bare', 'sid')", 'own', ['bare', 'sid']],
   ['a.lab.ts', 'canStartLab; hasLab', 'provided', []],
-  ['a.spec.ts', demoTest, 'none', []],
-  ['a.spec.ts', `${demoTest}test('lists machines', async ({ lab }) => {})`, 'provided', []],
-  ['a.spec.ts', `${demoTest}test('b', async ({\n  machines,\n}) => {})`, 'own', []],
+  ['a.spec.ts', "test('a', { tag: '@core' }, run)", 'none', []],
+  ['a.spec.ts', labTest, 'provided', []],
+  ['a.spec.ts', `import { test } from '../fixtures/machines.ts'; ${labTest}`, 'own', []],
 ])('finds the requirements of %s with %j', (file, source, lab, bases) => {
   expect(requirementsOf(file, source)).toEqual({ lab, bases })
 })

@@ -72,11 +72,8 @@ export function requirementsOf(file: string, source: string): Requirements {
 function labOf(file: string, source: string): Requirements['lab'] {
   if (file.endsWith('.slow.test.ts')) return 'none'
   if (!isSpec(file)) return source.includes('canStartLab') && !source.includes('hasLab') ? 'own' : 'provided'
-  const tests = source.match(/^\s*test\([^]*?=>/gm) ?? []
-  const onLab = tests.filter((head) => !hasTag(head, 'demo'))
-  if (tests.length === 0) return 'provided'
-  if (onLab.length === 0) return 'none'
-  return onLab.every((head) => /\(\{[^}]*\b(machines|cli)\b/.test(head)) ? 'own' : 'provided'
+  if (!hasTag(source, 'lab')) return 'none'
+  return source.includes('fixtures/machines.ts') ? 'own' : 'provided'
 }
 
 const filesIn = (folder: string, name: RegExp): string[] =>

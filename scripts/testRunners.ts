@@ -113,11 +113,13 @@ export async function playwright(
   options: RunnerOptions & {
     /** How many specs run at once. */
     readonly workers?: number
+    /** Only the specs with the tag `@lab`, or only those without it. */
+    readonly engine?: 'lab' | 'demo'
   },
 ): Promise<Outcome> {
   if (hosts.projects.length === 0) return skipped
   const report = join(reports, `${name}.json`)
-  const { tag, grep = '' } = options
+  const { tag, engine, grep = '' } = options
   const { code, output } = await node(
     [
       join(modules, '@playwright/test/cli.js'),
@@ -126,6 +128,7 @@ export async function playwright(
       `--output=test-results/${name}`,
       '--pass-with-no-tests',
       ...(options.workers === undefined ? [] : [`--workers=${options.workers}`]),
+      ...(engine === undefined ? [] : ['--grep-invert', engine === 'demo' ? '@lab' : '^(?!.*@lab)']),
       // Tags are matched like titles, and stand behind them.
       '--grep',
       tag === undefined ? grep : `${grep}.*@${tag}\\b`,

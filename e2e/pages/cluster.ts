@@ -1,5 +1,5 @@
 // A cluster on the screen: its pages by the sidebar, the state of its link, its operations, its sentence of health.
-import { type Locator, type Page } from '@playwright/test'
+import { type Locator, type Page, expect } from '@playwright/test'
 import type { Swarmdeck } from '../fixtures/swarmdeck.ts'
 import { Operations } from './operations.ts'
 import { Table } from './table.ts'
@@ -49,6 +49,12 @@ export class Screen {
     this.title = this.main.getByRole('heading', { level: 1 })
     this.operations = new Operations(page)
     this.dialog = page.getByRole('dialog')
+  }
+
+  /** Waits until the page shows the overview of a cluster. */
+  static async ofOverview(page: Page): Promise<Screen> {
+    await expect(page).toHaveURL(/\/overview$/)
+    return new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
   }
 
   /** Goes to one of the places in the sidebar. */

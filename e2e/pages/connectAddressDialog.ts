@@ -2,11 +2,8 @@
 import { type Locator, expect } from '@playwright/test'
 
 const logins = {
-  usual: 'SSH agent, then default keys',
-  agent: 'SSH agent only',
   key: 'Private key file',
   password: 'Password',
-  questions: 'Questions of the server (one-time codes)',
 } as const
 
 export interface Machine {
@@ -22,8 +19,6 @@ export interface Machine {
 export interface SshForm extends Machine {
   readonly name?: string
   readonly jump?: readonly Machine[]
-  readonly socket?: string
-  readonly readOnly?: boolean
 }
 
 export interface TlsForm {
@@ -49,12 +44,10 @@ export class AddressDialog {
   async ssh(form: SshForm): Promise<void> {
     if (form.name !== undefined) await this.field('Name').fill(form.name)
     await this.#machine(this.root.getByRole('group').first(), form)
-    if (form.socket !== undefined) await this.field('Remote Docker socket').fill(form.socket)
     for (const [index, hop] of (form.jump ?? []).entries()) {
       await this.root.getByRole('button', { name: 'Add a jump host' }).click()
       await this.#machine(this.root.getByRole('group', { name: `Jump host ${index + 1}` }), hop)
     }
-    if (form.readOnly === true) await this.root.getByRole('switch', { name: /^Read-only/ }).click()
   }
 
   async local(socket: string, name?: string): Promise<void> {
@@ -87,14 +80,9 @@ export class AddressDialog {
     await expect(this.root).toBeHidden()
   }
 
-  async cancel(): Promise<void> {
-    await this.root.getByRole('button', { name: 'Cancel' }).click()
-    await expect(this.root).toBeHidden()
-  }
-
   /** What a successful test says. */
   get found(): Locator {
-    return this.root.getByRole('status').filter({ hasText: 'Reached' })
+    return this.root.locator('[role=status][data-status=ok]')
   }
 
   get trouble(): Locator {

@@ -19,7 +19,7 @@ export class FirstContact {
   }
 
   get verdict(): Locator {
-    return this.root.getByRole('status')
+    return this.root.getByRole('status').locator('[data-status]').first()
   }
 
   get compared(): Locator {

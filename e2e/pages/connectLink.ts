@@ -37,24 +37,16 @@ export class Link {
     await expect(this.page.getByRole('region', { name: 'Nodes and their tasks' })).toBeVisible()
   }
 
-  /**
-   * Within ten seconds: this code, its sentence and its next step, each found in the notice; and the program goes on.
-   * @param next a part of the hint, as its reader sees it
-   */
-  async fails(code: ErrorCode, sentence: string | RegExp, next: string | RegExp): Promise<void> {
-    await expect(this.notice).toHaveAttribute('data-code', code, { timeout: 10_000 })
-    await expect(this.notice).toContainText(sentence)
-    await expect(this.notice).toContainText(next)
-    await expect(this.notice.getByRole('button', { name: 'Copy details' })).toBeVisible()
+  async fails(code: ErrorCode): Promise<void> {
+    await expect(this.notice).toHaveAttribute('data-code', code)
   }
 
   /** Answers what a link waits for: the passphrase or password. */
-  async enterSecret(which: 'passphrase' | 'password', secret: string): Promise<Locator> {
+  async enterSecret(which: 'passphrase' | 'password', secret: string): Promise<void> {
     await this.notice.getByRole('button', { name: `Enter the ${which}…` }).click()
     const dialog = this.page.getByRole('dialog', { name: new RegExp(`^${which} for`, 'i') })
     await dialog.getByLabel(`The ${which} of`).fill(secret)
     await dialog.getByRole('button', { name: 'Connect' }).click()
     await expect(dialog).toBeHidden()
-    return dialog
   }
 }

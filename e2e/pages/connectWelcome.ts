@@ -1,5 +1,6 @@
 // The welcome page: a card for each saved connection, the places found on this machine, the ways to add one.
 import { type Locator, type Page, expect } from '@playwright/test'
+import { Screen } from './cluster.ts'
 import { AddressDialog } from './connectAddressDialog.ts'
 
 export class Welcome {
@@ -12,6 +13,18 @@ export class Welcome {
   async show(): Promise<void> {
     await this.page.getByRole('link', { name: 'Your clusters' }).click()
     await expect(this.page.getByRole('heading', { level: 1, name: /Your clusters|Welcome/ })).toBeVisible()
+  }
+
+  async openDemo(): Promise<Screen> {
+    await this.page.getByRole('button', { name: 'Open the demo swarm' }).click()
+    return await Screen.ofOverview(this.page)
+  }
+
+  async openCluster(name: string): Promise<void> {
+    await this.page
+      .getByRole('navigation', { name: 'Clusters' })
+      .getByRole('link', { name: new RegExp(`^${name}`) })
+      .click()
   }
 
   card(name: string): Locator {

@@ -1,5 +1,5 @@
 // The tray at the bottom: what runs and what just ended; opened, the list of all with log and undo.
-import type { Locator, Page } from '@playwright/test'
+import { type Locator, type Page, expect } from '@playwright/test'
 
 export class Operations {
   readonly #tray: Locator
@@ -11,6 +11,10 @@ export class Operations {
   /** An operation in the strip, as in `Scaling web to 4`; its word stands behind the title once it ended. */
   item(title: string): Locator {
     return this.#tray.getByRole('status').getByRole('listitem').filter({ hasText: title })
+  }
+
+  async expectDone(title: string, timeoutMs = 90_000): Promise<void> {
+    await expect(this.item(title)).toHaveAttribute('data-state', 'converged', { timeout: timeoutMs })
   }
 
   /** Opens the list of all operations. */

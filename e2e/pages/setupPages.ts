@@ -53,6 +53,13 @@ export class SetupPages {
       .click(patience)
   }
 
+  /** Waits for the overview of the new swarm. */
+  async expectReady(): Promise<void> {
+    await expect(this.page.getByRole('heading', { name: /^The swarm is ready/ })).toBeVisible({
+      timeout: 400_000,
+    })
+  }
+
   /** A step of the run at its machine. */
   step(machine: string, title: string | RegExp): Locator {
     return this.page

@@ -8,15 +8,12 @@ export class StackScreen {
   /** The text of the file that is open. */
   readonly code: Locator
   readonly files: Locator
-  readonly variables: Locator
   readonly problems: Locator
   /** What deploying does, in one sentence. */
   readonly sentence: Locator
   readonly prune: Locator
-  readonly findings: Locator
   /** How a deploy stands; its state is the attribute `data-state`. */
   readonly outcome: Locator
-  readonly steps: Locator
   readonly revisions: Locator
 
   constructor(screen: Screen) {
@@ -25,13 +22,10 @@ export class StackScreen {
     this.name = main.getByRole('textbox', { name: 'Name of the stack' })
     this.code = main.locator('.cm-content[contenteditable=true]')
     this.files = main.getByRole('region', { name: 'Files' })
-    this.variables = main.getByRole('region', { name: 'Variables' })
     this.problems = main.getByRole('region', { name: 'Problems' })
     this.sentence = main.getByRole('status', { name: 'What deploying does' })
     this.prune = main.getByRole('checkbox', { name: 'Prune services not in the file' })
-    this.findings = main.getByRole('region', { name: /^Before you deploy/ }).getByRole('listitem')
     this.outcome = page.locator('[data-state][role=status]')
-    this.steps = main.getByRole('list', { name: /^Steps of / }).getByRole('listitem')
     this.revisions = main.getByRole('table', { name: /^Revisions of / })
   }
 
@@ -45,10 +39,6 @@ export class StackScreen {
   /** Waits until the files were checked and nothing is an error. */
   async isRight(): Promise<void> {
     await expect(this.problems.locator('[data-current]')).not.toContainText('error')
-  }
-
-  problem(text: string): Locator {
-    return this.problems.getByRole('button', { name: text })
   }
 
   /** The line that the cursor is in. */

@@ -3,7 +3,7 @@
 import { AxeBuilder } from '@axe-core/playwright'
 import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
-import { Screen } from '../pages/cluster.ts'
+import { Welcome } from '../pages/connectWelcome.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
 
 const windows = [
@@ -40,10 +40,7 @@ for (const { colorScheme, ...size } of windows) {
     await expect(page.getByRole('dialog')).toBeVisible()
     await look('add by address')
     await page.keyboard.press('Escape')
-    await page.getByRole('button', { name: 'Open the demo swarm' }).click()
-    await expect(page).toHaveURL(/\/overview$/)
-    const id = /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? ''
-    const screen = new Screen(page, id)
+    const screen = await new Welcome(page).openDemo()
     await expect(screen.region('Nodes and their tasks')).toBeVisible()
     await look('overview')
     await screen.goTo('topology')

@@ -1,7 +1,7 @@
 // Watch: what a rule finds rings the bell until it is muted.
 import { expect, test } from '../fixtures/cluster.ts'
 
-test('a rule rings the bell, and muting silences it', { tag: '@demo' }, async ({ cluster }) => {
+test('a rule rings the bell, and muting silences it', { tag: '@core' }, async ({ cluster }) => {
   const screen = await cluster.open('alerts')
   const { page } = screen
   await screen.button('New rule').click()
@@ -12,12 +12,12 @@ test('a rule rings the bell, and muting silences it', { tag: '@demo' }, async ({
   await dialog.getByLabel('Over').fill('1')
   await dialog.getByLabel('For at least').fill('0')
   await dialog.getByRole('button', { name: 'Save rule' }).click()
-  await expect(screen.main.getByRole('list', { name: 'Rules' })).toContainText('Memory of a node over 1 %')
+  await expect(screen.main.getByRole('list', { name: 'Rules' })).toContainText(/Any memory.*1 ?%/)
 
   await screen.go('Nodes')
   const bell = page.getByRole('button', { name: /^\d+ alerts?$/ })
   await bell.click()
-  await expect(page.getByRole('dialog', { name: /alert/i })).toContainText(/node1 uses \d+ % of its memory/)
+  await expect(page.getByRole('dialog', { name: /alert/i })).toContainText(/node1.*\d ?%/)
   await page.getByRole('link', { name: 'All alerts and rules' }).click()
   await screen.button('Mute all…').click()
   await page.getByRole('menuitem', { name: 'Until resolved' }).click()

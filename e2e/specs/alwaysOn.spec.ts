@@ -4,12 +4,13 @@ import { killService, removeService, startService } from '../../src/testing/lab/
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { AddressDialog } from '../pages/connectAddressDialog.ts'
 import { FirstContact } from '../pages/connectFirstContact.ts'
+import { Link } from '../pages/connectLink.ts'
 
 const start = startService(join(import.meta.dirname, '../../out/main/headless.js'))
 
 test.afterEach(async ({ lab }) => void (await lab.exec('node2', 'sh', '-c', removeService)))
 
-test('the window works on the always-on host', async ({ lab, swarmdeck }) => {
+test('the window works on the always-on host', { tag: '@lab' }, async ({ lab, swarmdeck }) => {
   test.slow()
   await lab.exec('node2', 'sh', '-c', start)
   await swarmdeck.save({ name: 'lab', endpoint: lab.ssh() })
@@ -40,7 +41,7 @@ test('the window works on the always-on host', async ({ lab, swarmdeck }) => {
   await expect(rule).toBeVisible()
 
   await lab.exec('node2', 'sh', '-c', killService)
-  await expect(page.getByText('This page lost its link to node2.')).toBeVisible()
+  await expect(new Link(page).banner).toContainText('node2')
   await page.reload()
   await expect(page.getByRole('alert')).toContainText('sudo systemctl start swarmdeck')
   await lab.exec('node2', 'sh', '-c', start)

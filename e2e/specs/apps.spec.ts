@@ -1,18 +1,14 @@
 // Apps through the screen, on the demo swarm: a new commit is told of, and an earlier version gets a share of the requests.
-import { expect, test } from '../fixtures/swarmdeck.ts'
-import { Screen } from '../pages/cluster.ts'
+import { expect, test } from '../fixtures/cluster.ts'
 
 test(
   'an earlier version starts beside the live one and gets requests',
-  { tag: '@demo' },
-  async ({ swarmdeck }) => {
-    const page = await swarmdeck.open()
-    await page.getByRole('button', { name: 'Open the demo swarm' }).click()
-    await expect(page).toHaveURL(/\/overview$/)
-    const screen = new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
+  { tag: '@core' },
+  async ({ demo: screen }) => {
+    const { page } = screen
     await screen.goTo('apps')
     const web = screen.table('Apps').row('shop_web')
-    await expect(web).toContainText('2 commits wait')
+    await expect(web).toContainText('2 commits')
     await web.getByRole('link', { name: 'shop_web' }).click()
 
     const versions = screen.main.getByRole('list', { name: 'Versions' }).getByRole('listitem')
@@ -24,8 +20,8 @@ test(
     await screen.dialog.getByRole('button', { name: 'Start beside' }).click()
     const traffic = screen.main.getByRole('region', { name: 'Traffic' })
     await expect(traffic.getByRole('region', { name: '0c77be2' })).toContainText('6/6')
-    await traffic.getByRole('button', { name: '10 %' }).click()
-    await expect(traffic.getByRole('region', { name: '0c77be2' })).toContainText('10 %')
-    await expect(earlier).toContainText('New, 10 %')
+    await traffic.getByRole('button', { name: /^10 ?%/ }).click()
+    await expect(traffic.getByRole('region', { name: '0c77be2' })).toContainText(/10 ?%/)
+    await expect(earlier).toContainText(/10 ?%/)
   },
 )

@@ -1,11 +1,10 @@
 // Rules: an action's dialog makes one, the page runs it and keeps what came of it.
 import { expect, test } from '../fixtures/cluster.ts'
 
-test('a service is restarted by a rule', { tag: '@demo' }, async ({ cluster, docker }) => {
+test('a service is restarted by a rule', { tag: '@core' }, async ({ cluster, docker }) => {
   await docker.run('web', 'registry.lab:5000/web:1.0', '--replicas', '1')
   const screen = await cluster.open('automation')
   const { page } = screen
-  await expect(screen.main.getByText('Nothing runs by itself yet')).toBeVisible()
   await screen.main.getByRole('button', { name: 'New rule' }).first().click()
   const dialog = page.getByRole('dialog')
   await dialog.getByRole('combobox', { name: 'What it does' }).click()

@@ -2,7 +2,7 @@
 // swarm, on every page and tab, in the smallest window, where room is scarcest.
 import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
-import { Screen } from '../pages/cluster.ts'
+import { Welcome } from '../pages/connectWelcome.ts'
 
 const places = [
   'overview',
@@ -10,7 +10,7 @@ const places = [
   'alerts',
   'nodes',
   'nodes/network-test',
-  'nodes/node1',
+  'nodes/demo-node1',
   'services',
   'services/shop_api',
   'services/shop_api/tasks/1',
@@ -34,6 +34,7 @@ const places = [
   'networks/ingress',
   'images',
   'activity',
+  'automation',
   'cluster',
   'cluster/recovery',
 ]
@@ -68,9 +69,7 @@ test('every control is what the mouse hits', async ({ swarmdeck }) => {
     found.push(...(await page.evaluate(covered)).map((each) => `${where}: ${each}`))
   }
   await look('welcome')
-  await page.getByRole('button', { name: 'Open the demo swarm' }).click()
-  await expect(page).toHaveURL(/\/overview$/)
-  const screen = new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
+  const screen = await new Welcome(page).openDemo()
   for (const place of places) {
     await screen.goTo(place)
     await look(place)

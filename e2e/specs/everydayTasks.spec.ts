@@ -1,6 +1,7 @@
 // What administrators do every day, by clicks alone, from the overview: a task that takes more of them than now is a step back.
 import type { Locator, Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
+import { Operations } from '../pages/operations.ts'
 
 test.use({ hostArgs: ['--demo'] })
 
@@ -14,7 +15,7 @@ class Mouse {
   }
 }
 
-test('everyday tasks take no more clicks than they need', { tag: '@demo' }, async ({ swarmdeck }) => {
+test('everyday tasks take no more clicks than they need', { tag: '@core' }, async ({ swarmdeck }) => {
   test.slow()
   const page = await swarmdeck.open()
   const main = page.getByRole('main')
@@ -40,7 +41,7 @@ test('everyday tasks take no more clicks than they need', { tag: '@demo' }, asyn
     await mouse.click(main.getByRole('link', { name: 'Why? shop_search' }))
     await mouse.click(button('Allow 2…'))
     await mouse.click(button('Update shop_search', dialog))
-    await expect(tray).toContainText(/Updating shop_search.*done/, { timeout: 120_000 })
+    await new Operations(page).expectDone('shop_search', 120_000)
     await expect(main.getByText('3/3')).toBeVisible()
   })
 

@@ -1,15 +1,10 @@
 // Images through the screen, on the demo swarm, whose nodes all answer.
-import { expect, test } from '../fixtures/swarmdeck.ts'
-import { Screen } from '../pages/cluster.ts'
+import { expect, test } from '../fixtures/cluster.ts'
 
 test(
   'space is freed of old versions, but not of the one to go back to',
-  { tag: '@demo' },
-  async ({ swarmdeck }) => {
-    const page = await swarmdeck.open()
-    await page.getByRole('button', { name: 'Open the demo swarm' }).click()
-    await expect(page).toHaveURL(/\/overview$/)
-    const screen = new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
+  { tag: '@core' },
+  async ({ demo: screen }) => {
     await screen.goTo('images')
     const images = screen.table('Images')
     const web = (version: string) => images.row(`registry.example.com/shop/web:${version}`)
@@ -20,7 +15,7 @@ test(
     await screen.button('Free space…').click()
     await expect(screen.dialog.getByRole('checkbox', { name: /Unused volumes/ })).not.toBeChecked()
     await screen.dialog.getByRole('button', { name: /^Free [\d.]+ GiB$/ }).click()
-    await expect(screen.operations.item('Freeing space on 5 nodes')).toContainText('done')
+    await screen.operations.expectDone('Freeing space on 5 nodes')
     await expect(web('4.10.0')).toHaveCount(0)
     await expect(web('4.11.3')).toBeVisible()
   },

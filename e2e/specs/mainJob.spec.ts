@@ -20,7 +20,7 @@ const stackFile = `services:
 
 test(
   'connect over SSH, copy a join token, deploy a stack, open its port and read its logs',
-  { tag: '@smoke' },
+  { tag: ['@lab', '@core'] },
   async ({ desktop, show, lab, docker }) => {
     const { page, welcome, link } = await show()
 
@@ -31,13 +31,14 @@ test(
       await link.notice.getByRole('button', { name: 'Compare its key…' }).click()
       const contact = new FirstContact(page)
       await contact.paste(keygenLine(lab, 'node2'))
-      await expect(contact.verdict).toContainText('Another key')
+      await expect(contact.verdict).toHaveAttribute('data-status', 'bad')
+      await expect(contact.compared).toBeHidden()
       await expect(contact.trust).toBeDisabled()
       await contact.paste(keygenLine(lab, 'node1'))
       await contact.accept()
       await link.isUp()
     })
-    const screen = new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
+    const screen = await Screen.ofOverview(page)
 
     await test.step('see the nodes', async () => {
       await screen.go('Nodes')
@@ -82,10 +83,7 @@ test(
     await test.step('reconnect after a restart, without questions', async () => {
       await desktop.stop()
       const again = await show()
-      await again.page
-        .getByRole('navigation', { name: 'Clusters' })
-        .getByRole('link', { name: /^prod/ })
-        .click()
+      await again.welcome.openCluster('prod')
       await again.link.isUp()
     })
   },

@@ -10,7 +10,7 @@ test('a node’s figures are read in its row and over time in its charts', async
   screen.page.on('pageerror', (error) => errors.push(error.message))
   const nodes = screen.table('Nodes')
   for (const column of ['cpuShare', 'memoryShare', 'diskShare'])
-    await expect(nodes.row('demo-node2').locator(`[data-column=${column}]`)).toContainText(/\d %/)
+    await expect(nodes.row('demo-node2').locator(`[data-column=${column}]`)).toContainText(/\d ?%/)
   // No order of its own while the pointer is in the table: the one that was asked for last stays.
   await nodes.head('CPU').click()
   const order = await nodes.rows.allInnerTexts()
@@ -23,7 +23,7 @@ test('a node’s figures are read in its row and over time in its charts', async
   await screen.main.getByText('15 min', { exact: true }).click()
   const cpu = screen.main.getByRole('slider', { name: 'CPU of demo-node2 over time' })
   const memory = screen.main.getByRole('slider', { name: 'Memory of demo-node2 over time' })
-  await expect(cpu).toHaveAttribute('aria-valuetext', /\d %$/)
+  await expect(cpu).toHaveAttribute('aria-valuetext', /\d ?%$/)
   await expect(cpu.locator('canvas')).toBeVisible()
 
   // The cross-hair of one chart is that of all.

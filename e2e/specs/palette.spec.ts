@@ -4,7 +4,7 @@ import { expect, test } from '../fixtures/swarmdeck.ts'
 
 test.use({ hostArgs: ['--demo'] })
 
-test('finds the buttons of pages, and presses them', { tag: '@demo' }, async ({ swarmdeck }) => {
+test('finds the buttons of pages, and presses them', { tag: '@core' }, async ({ swarmdeck }) => {
   test.slow()
   const page = await swarmdeck.open()
   await expect(page).toHaveURL(/#\/c\//)

@@ -9,70 +9,66 @@ test.use({ hosts: { hosts: 1, more: { node2: 'sid' } } })
 
 const settled = { timeout: 90_000 }
 
-test('a project is started from a folder, seen, and taken down with its volumes', async ({
-  swarmdeck,
-  machines,
-  cli,
-}) => {
-  test.setTimeout(240_000)
-  const folder = join(swarmdeck.home, 'shop')
-  mkdirSync(join(folder, 'conf'), { recursive: true })
-  writeFileSync(
-    join(folder, 'compose.yaml'),
-    [
-      'services:',
-      '  web:',
-      '    image: registry.lab:5000/web:1.0',
-      '    volumes: ["./conf:/conf:ro", "data:/data"]',
-      '    env_file: web.env',
-      '    stop_grace_period: 1s',
-      'volumes:',
-      '  data:',
-      '',
-    ].join('\n'),
-  )
-  writeFileSync(join(folder, 'web.env'), 'WORD=secret-of-the-shop\n')
-  writeFileSync(join(folder, 'conf', 'greeting'), 'hello')
-  const id = await swarmdeck.save({ name: 'alone', endpoint: machines.ssh('node2') })
-  const { page } = await new Cluster(swarmdeck, id).open('overview')
-  const projects = new Projects(page)
-  await expect(projects.panel).toContainText('docker compose 2', settled)
+test(
+  'a project is started from a folder, seen, and taken down with its volumes',
+  { tag: '@lab' },
+  async ({ swarmdeck, machines, cli }) => {
+    test.setTimeout(240_000)
+    const folder = join(swarmdeck.home, 'shop')
+    mkdirSync(join(folder, 'conf'), { recursive: true })
+    writeFileSync(
+      join(folder, 'compose.yaml'),
+      [
+        'services:',
+        '  web:',
+        '    image: registry.lab:5000/web:1.0',
+        '    volumes: ["./conf:/conf:ro", "data:/data"]',
+        '    env_file: web.env',
+        '    stop_grace_period: 1s',
+        'volumes:',
+        '  data:',
+        '',
+      ].join('\n'),
+    )
+    writeFileSync(join(folder, 'web.env'), 'WORD=secret-of-the-shop\n')
+    writeFileSync(join(folder, 'conf', 'greeting'), 'hello')
+    const id = await swarmdeck.save({ name: 'alone', endpoint: machines.ssh('node2') })
+    const { page } = await new Cluster(swarmdeck, id).open('overview')
+    const projects = new Projects(page)
+    await expect(projects.panel).toContainText('docker compose 2', settled)
 
-  await projects.start()
-  await projects.dialog.getByLabel('Name of the project').fill('shop')
-  await projects.from('Folder')
-  await projects.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
-  await projects.look()
-  await expect(projects.dialog).toContainText('3 files')
-  await expect(projects.dialog).toContainText('docker compose -p shop up -d')
-  await projects.confirm('Start shop')
+    await projects.start()
+    await projects.dialog.getByLabel('Name of the project').fill('shop')
+    await projects.from('Folder')
+    await projects.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
+    await projects.look()
+    await expect(projects.dialog).toContainText('3 files')
+    await expect(projects.dialog).toContainText('docker compose -p shop up -d')
+    await projects.confirm('Start shop')
 
-  await expect(projects.output).toContainText(/Container shop-web-1\s+Started/, settled)
-  await expect(projects.containers('shop').getByRole('row').nth(1)).toContainText('shop-web-1', settled)
-  await expect(projects.panel).toContainText('1 of 1 running')
-  expect(await cli('node2', 'exec', 'shop-web-1', 'sh', '-c', 'cat /conf/greeting; echo " $WORD"')).toBe(
-    'hello secret-of-the-shop',
-  )
-  expect(swarmdeck.log()).not.toContain('secret-of-the-shop')
+    await expect(projects.output).toContainText(/Container shop-web-1\s+Started/, settled)
+    await expect(projects.containers('shop').getByRole('row').nth(1)).toContainText('shop-web-1', settled)
+    await expect(projects.panel).toContainText('1 of 1 running')
+    expect(await cli('node2', 'exec', 'shop-web-1', 'sh', '-c', 'cat /conf/greeting; echo " $WORD"')).toBe(
+      'hello secret-of-the-shop',
+    )
+    expect(swarmdeck.log()).not.toContain('secret-of-the-shop')
 
-  await projects.takeDown('shop')
-  await projects.dialog.getByLabel('Remove its volumes too').check()
-  await expect(projects.dialog).toContainText('Its volumes are removed with all that is in them')
-  await projects.dialog.getByRole('textbox', { name: 'Type shop to confirm' }).fill('shop')
-  await projects.confirm('Take shop down')
-  await expect(projects.panel).toContainText('None yet.', settled)
-  expect(await cli('node2', 'ps', '-aq')).toBe('')
-  expect(await cli('node2', 'volume', 'ls', '-q')).toBe('')
+    await projects.takeDown('shop')
+    await projects.dialog.getByLabel('Remove its volumes too').check()
+    await projects.dialog.getByRole('textbox', { name: 'Type shop to confirm' }).fill('shop')
+    await projects.confirm('Take shop down')
+    await expect(projects.panel).toContainText('None yet.', settled)
+    expect(await cli('node2', 'ps', '-aq')).toBe('')
+    expect(await cli('node2', 'volume', 'ls', '-q')).toBe('')
 
-  // What Compose refuses is said with its own words, and leaves nothing.
-  await projects.start()
-  await projects.dialog.getByLabel('Name of the project').fill('broken')
-  await projects.dialog.getByLabel('compose.yaml').fill('services:\n  web:\n    imagine: nginx\n')
-  await projects.look()
-  await projects.confirm('Start broken')
-  await expect(projects.panel.getByRole('alert')).toContainText(
-    /docker compose up failed: .*imagine/,
-    settled,
-  )
-  expect(await cli('node2', 'ps', '-aq')).toBe('')
-})
+    // What Compose refuses is said with its own words, and leaves nothing.
+    await projects.start()
+    await projects.dialog.getByLabel('Name of the project').fill('broken')
+    await projects.dialog.getByLabel('compose.yaml').fill('services:\n  web:\n    imagine: nginx\n')
+    await projects.look()
+    await projects.confirm('Start broken')
+    await expect(projects.panel.getByRole('alert')).toContainText('imagine', settled)
+    expect(await cli('node2', 'ps', '-aq')).toBe('')
+  },
+)

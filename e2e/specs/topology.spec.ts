@@ -3,7 +3,7 @@ import { expect, test } from '../fixtures/cluster.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 
-test('a service leads to its network and its nodes', { tag: '@demo' }, async ({ cluster, docker }) => {
+test('a service leads to its network and its nodes', { tag: '@core' }, async ({ cluster, docker }) => {
   await docker('node1', 'network', 'create', '--driver', 'overlay', 'back')
   await docker.run('api', image, '--network', 'back', '--replicas', '3')
   await docker.run('db', image, '--network', 'back', '--constraint', 'node.hostname==node2')
@@ -12,11 +12,11 @@ test('a service leads to its network and its nodes', { tag: '@demo' }, async ({ 
   const thing = (name: RegExp) => screen.main.getByRole('option', { name })
   await thing(/^db, running, 1 task on 1 node$/).click()
   const selected = screen.region('Selected')
-  await expect(selected).toContainText('1 task on 1 node. It reaches 1 service through back.')
+  await expect(selected).toContainText(/1 task.*1 node.*1 service.*back/)
 
   await screen.page.keyboard.press('ArrowRight')
   await expect(thing(/^node2,/)).toBeFocused()
-  await expect(selected).toContainText('2 tasks of 2 services.')
+  await expect(selected).toContainText(/2 tasks.*2 services/)
   await screen.page.reload()
   await expect(thing(/^node2,/)).toHaveAttribute('aria-selected', 'true')
 

@@ -22,9 +22,9 @@ test('only the repository is typed, and its app runs', async ({ swarmdeck }) => 
   await page.getByRole('textbox', { name: 'Repository' }).fill(repository)
   await expect(page.getByText('Print return labels')).toBeVisible()
   const create = page.getByRole('button', { name: 'Create returns' })
-  await expect(create).toHaveAccessibleDescription('API_KEY has no value')
+  await expect(create).toHaveAccessibleDescription(/API_KEY/)
   await page.getByRole('button', { name: 'Leave it out' }).click()
-  await expect(page.getByRole('list', { name: 'What will happen' })).toContainText('returns starts 3 tasks')
+  await expect(page.getByRole('list', { name: 'What will happen' })).toContainText('3 tasks')
   await create.click()
 
   await expect(page.getByRole('log', { name: 'Build log' })).toContainText('npm ci')

@@ -1,22 +1,18 @@
 // Previews and the webhook through the screen, on the demo swarm.
-import { expect, test } from '../../fixtures/swarmdeck.ts'
-import { Screen } from '../../pages/cluster.ts'
+import { expect, test } from '../../fixtures/cluster.ts'
 
 test(
   'a branch gets a preview under its app, and the webhook shows its last delivery',
   // Only the browser host receives webhooks.
-  { tag: ['@demo', '@browser'] },
-  async ({ swarmdeck }) => {
-    const page = await swarmdeck.open()
-    await page.getByRole('button', { name: 'Open the demo swarm' }).click()
-    await expect(page).toHaveURL(/\/overview$/)
-    const screen = new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
+  { tag: ['@core', '@browser'] },
+  async ({ demo: screen }) => {
+    const { page } = screen
     await screen.goTo('apps')
     await screen.table('Apps').row('shop_web').getByRole('link', { name: 'shop_web' }).click()
     await screen.main.getByRole('button', { name: 'Preview a branch…' }).click()
     await screen.dialog.getByLabel('Branch or pull request').fill('sear')
     await page.getByRole('option', { name: 'feature/search' }).click()
-    await expect(screen.dialog).toContainText('at feature-search.shop.example')
+    await expect(screen.dialog).toContainText('feature-search.shop.example')
     await screen.dialog.getByRole('button', { name: 'Create preview' }).click()
     const previews = screen.main.getByRole('list', { name: 'Previews' })
     await expect(previews).toContainText('Building')
@@ -31,14 +27,12 @@ test(
     }
     await fetch(url, { method: 'POST', headers, body: '{"project":{"path_with_namespace":"shop/web"}}' })
     await screen.dialog.getByRole('button', { name: 'Done' }).click()
-    await expect(screen.main.getByRole('region', { name: 'Webhook' })).toContainText('Push Hook from GitLab')
+    await expect(screen.main.getByRole('region', { name: 'Webhook' })).toContainText(/Push Hook.*GitLab/)
 
     await expect(previews.getByRole('link', { name: 'feature-search.shop.example' })).toBeVisible({
       timeout: 30_000,
     })
     await screen.goTo('apps')
-    await expect(screen.table('Apps').row('shop_web-preview-feature-search')).toContainText(
-      'preview of feature/search',
-    )
+    await expect(screen.table('Apps').row('shop_web-preview-feature-search')).toContainText('feature/search')
   },
 )

@@ -5,9 +5,6 @@ import { backupManifest, type BackupManifest } from '../../../src/shared/model/b
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
-// The lab has no PostgreSQL image.
-test.use({ demoOnly: true })
-
 test('the page shows backups that need attention, and what to do about them', async ({
   cluster,
   docker,

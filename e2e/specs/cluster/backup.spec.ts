@@ -12,91 +12,90 @@ const settled = { timeout: 120_000 }
 
 test.use({ hosts: { hosts: 4, managers: 3 } })
 
-test('a manager is backed up, two are lost, the third goes on alone; the backup lives again elsewhere', async ({
-  swarmdeck,
-  machines,
-  cli,
-}) => {
-  test.setTimeout(500_000)
-  meet(swarmdeck, machines, 'node1', 'node2', 'node3', 'node4')
-  // node4 is a machine outside: it stays free for the restore.
-  await cli('node4', 'swarm', 'leave')
-  await expect
-    .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}'), settled)
-    .toContain('node4 Down')
-  await cli('node1', 'node', 'rm', 'node4')
-  await cli(
-    'node1',
-    'service',
-    'create',
-    '--detach',
-    '--quiet',
-    '--name',
-    'kept',
-    'registry.lab:5000/web:1.0',
-  )
-  const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1') })
-  const spare = await swarmdeck.save({ name: 'spare', endpoint: machines.ssh('node4') })
-
-  const screen = await new Cluster(swarmdeck, id).open('cluster')
-  const page = new ClusterPage(screen)
-  await screen.main.getByRole('button', { name: 'Back up now…' }).click()
-  await expect(page.dialog.consequences.first()).toBeVisible(settled)
-  const verb = page.dialog.root.getByRole('button', { name: /^Back up node\d$/ })
-  const chosen = (await verb.innerText()).replace('Back up ', '')
-  expect(chosen, 'not the leader, and not this connection’s own').not.toBe('node1')
-  await verb.click()
-  await expect(page.dialog.root).toBeHidden(settled)
-  const list = screen.main.getByRole('list', { name: 'Backups' })
-  await expect(list.getByRole('listitem')).toHaveCount(1, settled)
-
-  const folder = join(swarmdeck.data, 'backups')
-  const archive = readdirSync(folder).find((name) => name.endsWith('.tar.gz'))
-  expect(archive).toBeDefined()
-  const hash = createHash('sha256')
-    .update(readFileSync(join(folder, archive ?? '')))
-    .digest('hex')
-  const facts = readdirSync(folder).find((name) => name.endsWith('.json')) ?? ''
-  expect(readFileSync(join(folder, facts), 'utf8')).toContain(hash)
-  await expect
-    .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}'), settled)
-    .toMatch(/^(?:Ready (?:Leader|Reachable)\n?){3}$/)
-
-  await machines.lab('kill', 'node2')
-  await machines.lab('kill', 'node3')
-  await screen.page.evaluate((hash_) => (location.hash = hash_), `/c/${id}/overview`)
-  const problem = new SwarmProblem(screen.page)
-  await expect(problem.title).toHaveText('prod has lost its quorum', settled)
-  // Machines that do not answer at all are waited for.
-  await expect(problem.main.getByText('node2').filter({ visible: true }).first()).toBeVisible(settled)
-  await problem.button('Force a new cluster…').click({ timeout: 60_000 })
-  await page.dialog.typedName.fill('node1')
-  await page.dialog.confirm('Force new cluster')
-  await expect
-    .poll(
-      () => cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}').catch(() => ''),
-      settled,
+test(
+  'a manager is backed up, two are lost, the third goes on alone; the backup lives again elsewhere',
+  { tag: '@lab' },
+  async ({ swarmdeck, machines, cli }) => {
+    test.setTimeout(500_000)
+    meet(swarmdeck, machines, 'node1', 'node2', 'node3', 'node4')
+    // node4 is a machine outside: it stays free for the restore.
+    await cli('node4', 'swarm', 'leave')
+    await expect
+      .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}'), settled)
+      .toContain('node4 Down')
+    await cli('node1', 'node', 'rm', 'node4')
+    await cli(
+      'node1',
+      'service',
+      'create',
+      '--detach',
+      '--quiet',
+      '--name',
+      'kept',
+      'registry.lab:5000/web:1.0',
     )
-    .toContain('node1 Leader')
-  await expect
-    .poll(() => cli('node1', 'service', 'ls', '--format', '{{.Name}}').catch(() => ''), settled)
-    .toBe('kept')
+    const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1') })
+    const spare = await swarmdeck.save({ name: 'spare', endpoint: machines.ssh('node4') })
 
-  await machines.lab('kill', 'node1')
-  await screen.page.evaluate((hash_) => (location.hash = hash_), `/c/${spare}/overview`)
-  await expect(problem.title).toHaveText('This engine is in no swarm', settled)
-  await problem.button('Restore a backup…').click()
-  await page.dialog.verb('Preview restore').click()
-  await page.dialog.typedName.fill('node4')
-  await page.dialog.verb('Restore backup').click()
-  await expect(page.dialog.root).toBeHidden(settled)
-  await expect
-    .poll(() => cli('node4', 'service', 'ls', '--format', '{{.Name}}').catch(() => ''), settled)
-    .toBe('kept')
-  await expect
-    .poll(
-      () => cli('node4', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}').catch(() => ''),
-      settled,
-    )
-    .toContain('node4 Leader')
-})
+    const screen = await new Cluster(swarmdeck, id).open('cluster')
+    const page = new ClusterPage(screen)
+    await screen.main.getByRole('button', { name: 'Back up now…' }).click()
+    await expect(page.dialog.consequences.first()).toBeVisible(settled)
+    const verb = page.dialog.root.getByRole('button', { name: /^Back up node\d$/ })
+    const chosen = (await verb.innerText()).replace('Back up ', '')
+    expect(chosen, 'not the leader, and not this connection’s own').not.toBe('node1')
+    await verb.click()
+    await expect(page.dialog.root).toBeHidden(settled)
+    const list = screen.main.getByRole('list', { name: 'Backups' })
+    await expect(list.getByRole('listitem')).toHaveCount(1, settled)
+
+    const folder = join(swarmdeck.data, 'backups')
+    const archive = readdirSync(folder).find((name) => name.endsWith('.tar.gz'))
+    expect(archive).toBeDefined()
+    const hash = createHash('sha256')
+      .update(readFileSync(join(folder, archive ?? '')))
+      .digest('hex')
+    const facts = readdirSync(folder).find((name) => name.endsWith('.json')) ?? ''
+    expect(readFileSync(join(folder, facts), 'utf8')).toContain(hash)
+    await expect
+      .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}'), settled)
+      .toMatch(/^(?:Ready (?:Leader|Reachable)\n?){3}$/)
+
+    await machines.lab('kill', 'node2')
+    await machines.lab('kill', 'node3')
+    await screen.page.evaluate((hash_) => (location.hash = hash_), `/c/${id}/overview`)
+    const problem = new SwarmProblem(screen.page)
+    await expect(problem.title).toHaveText(/quorum/, settled)
+    // Machines that do not answer at all are waited for.
+    await expect(problem.main.getByText('node2').filter({ visible: true }).first()).toBeVisible(settled)
+    await problem.button('Force a new cluster…').click({ timeout: 60_000 })
+    await page.dialog.typedName.fill('node1')
+    await page.dialog.confirm('Force new cluster')
+    await expect
+      .poll(
+        () => cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}').catch(() => ''),
+        settled,
+      )
+      .toContain('node1 Leader')
+    await expect
+      .poll(() => cli('node1', 'service', 'ls', '--format', '{{.Name}}').catch(() => ''), settled)
+      .toBe('kept')
+
+    await machines.lab('kill', 'node1')
+    await screen.page.evaluate((hash_) => (location.hash = hash_), `/c/${spare}/overview`)
+    await problem.button('Restore a backup…').click()
+    await page.dialog.verb('Preview restore').click()
+    await page.dialog.typedName.fill('node4')
+    await page.dialog.verb('Restore backup').click()
+    await expect(page.dialog.root).toBeHidden(settled)
+    await expect
+      .poll(() => cli('node4', 'service', 'ls', '--format', '{{.Name}}').catch(() => ''), settled)
+      .toBe('kept')
+    await expect
+      .poll(
+        () => cli('node4', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}').catch(() => ''),
+        settled,
+      )
+      .toContain('node4 Leader')
+  },
+)

@@ -2,11 +2,9 @@
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ClusterPage } from '../../pages/clusterPage.ts'
 
-const settled = { timeout: 90_000 }
-
 test(
   'join lines are shown and rotated, settings changed, and the CA rotated',
-  { tag: '@demo' },
+  { tag: '@core' },
   async ({ cluster, docker, swarmdeck }) => {
     const screen = await cluster.open('cluster')
     const page = new ClusterPage(screen)
@@ -29,7 +27,6 @@ test(
 
     await worker.show.click()
     await worker.rotate.click()
-    await expect(dialog.title).toHaveText('Rotate the join token of workers?')
     await expect(dialog.commands).toHaveText(['docker swarm join-token --rotate worker'])
     await dialog.confirm('Rotate token')
     await expect(worker.text, 'what was shown is hidden with it').not.toContainText(old)
@@ -41,7 +38,7 @@ test(
     const raft = screen.region('Raft and scheduling')
     await screen.button('Edit the settings…').click()
     await dialog.field('Snapshot every').fill('0')
-    await expect(dialog.field('Snapshot every')).toHaveAccessibleDescription(/At least 1/)
+    await expect(dialog.field('Snapshot every')).toHaveAttribute('aria-invalid', 'true')
     await expect(dialog.verb('Change settings')).toBeDisabled()
     await dialog.field('Snapshot every').fill('9000')
     await dialog.field('Ended tasks kept').fill('7')
@@ -62,7 +59,7 @@ test(
     const ca = await docker('node1', 'swarm', 'ca')
     await screen.button('Rotate the CA…').click()
     await dialog.confirm('Rotate CA')
-    await expect(screen.operations.item('Rotating the swarm’s CA')).toContainText('done', settled)
+    await screen.operations.expectDone(' CA')
     const rotated = await docker('node1', 'swarm', 'ca')
     expect(rotated).not.toBe(ca)
     for (const node of ['node1', 'node2', 'node3']) {

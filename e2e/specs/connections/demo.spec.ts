@@ -1,7 +1,7 @@
 // The demo swarm: there for whoever has no swarm at hand, and never taken for a real one.
 import { expect, test } from '../../fixtures/connect.ts'
 
-test('an empty start offers the demo swarm, marked as one', { tag: '@demo' }, async ({ show }) => {
+test('an empty start offers the demo swarm, marked as one', { tag: '@core' }, async ({ show }) => {
   const { page, welcome, link } = await show()
   await expect(page.getByRole('heading', { level: 1, name: 'Welcome' })).toBeVisible()
   await page.getByRole('button', { name: 'Open the demo swarm' }).click()
@@ -28,34 +28,3 @@ test('an empty start offers the demo swarm, marked as one', { tag: '@demo' }, as
   await page.getByRole('link', { name: 'Settings' }).click()
   await expect(page.getByRole('main').getByText('Data folder')).toBeVisible()
 })
-
-test.describe('started with --demo', () => {
-  test.use({ hostArgs: ['--demo'] })
-
-  test('the program begins with the overview of the demo swarm', async ({ show }) => {
-    const { page, link } = await show()
-    await link.isUp()
-    await expect(page).toHaveURL(/#\/c\/[^/]+\/overview$/)
-    await expect(link.header.getByText('Demo', { exact: true })).toBeVisible()
-  })
-})
-
-test(
-  'a page whose files are dropped by a change of the network is loaded again',
-  { tag: '@browser' },
-  async ({ show }) => {
-    const { page, link } = await show()
-    await page.getByRole('button', { name: 'Open the demo swarm' }).click()
-    await link.isUp()
-    const dropped = new Set<string>()
-    await page.route(/\/assets\/NodesPage[^/]*\.js$/, async (route) => {
-      const address = route.request().url()
-      if (dropped.has(address)) return route.continue()
-      dropped.add(address)
-      return route.abort('internetdisconnected')
-    })
-    await page.getByRole('link', { name: /^Nodes/ }).click()
-    await expect(page.getByRole('main').getByRole('row')).toHaveCount(1 + 5)
-    expect(dropped.size).toBeGreaterThan(0)
-  },
-)

@@ -5,7 +5,7 @@ import { expect, test } from '../../fixtures/swarmdeck.ts'
 
 test(
   'chooses a path, reports a download and opens a row in a new window',
-  { tag: '@demo' },
+  { tag: '@core' },
   async ({ desktop, folders }) => {
     const app = await desktop.launch({ args: ['--demo'] })
     const page = await desktop.open()

@@ -7,12 +7,11 @@ import { join } from 'node:path'
 import { installMissing } from '../../../scripts/debianPackages.ts'
 import { hasSystemTray } from '../../../src/main/desktop/systemTray.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
+import { socketOf } from '../../fixtures/demoSwarm.ts'
 import { runs } from '../../fixtures/docker.ts'
 import { stop } from '../../fixtures/host.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
-
-test.use({ demoOnly: true })
 
 /** A proxy for a Docker socket that never responds to a request for a volume's files, so that a backup stays in progress. */
 async function stallDownloads(engineSocket: string, path: string) {
@@ -35,7 +34,7 @@ async function stallDownloads(engineSocket: string, path: string) {
 
 test(
   'quitting during a backup asks, and restarts the stopped service',
-  { tag: '@demo' },
+  { tag: '@core' },
   async ({ swarm, docker, desktop, swarmdeck }) => {
     const mount = 'type=volume,source=uploads,target=/data'
     await docker.run('files', 'nginx:1.27', '--mount', mount, '--constraint', 'node.hostname==node1')
@@ -43,10 +42,7 @@ test(
     const replicas = async () => (await docker.list('service', 'ls'))[0]?.['Replicas']
     const [socket, folder] = [join(swarmdeck.home, 'proxy.sock'), join(swarmdeck.home, 'backups')]
     mkdirSync(folder)
-    const { stalled } = await stallDownloads(
-      swarm.endpoint.kind === 'local' ? swarm.endpoint.socket : '',
-      socket,
-    )
+    const { stalled } = await stallDownloads(socketOf(swarm), socket)
     const id = await swarmdeck.save({ name: 'prod', endpoint: { kind: 'local', socket } })
     const screen = await new Cluster(swarmdeck, id).open('storage/+backups')
     const app = await desktop.launch()
@@ -85,7 +81,7 @@ test(
 
 test(
   'closing the window keeps alerts running',
-  { tag: '@demo' },
+  { tag: '@core' },
   async ({ desktop, cluster, docker, swarmdeck }) => {
     test.skip(process.platform !== 'linux' || process.getuid?.() !== 0, 'needs a display without a tray')
     expect(await installMissing({ trayer: ['trayer'] })).toBeNull()

@@ -92,7 +92,6 @@ const test = base.extend<Fixtures>({
   },
 })
 
-test.use({ demoOnly: true })
 test.skip(process.platform !== 'linux', 'needs a Linux desktop')
 
 const hasName = (bus: Fixtures['bus'], name: string) => async () => {

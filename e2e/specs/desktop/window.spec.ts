@@ -6,7 +6,7 @@ import { NativeUi } from '../../pages/nativeUi.ts'
 
 test(
   'the page is confined, and a fresh start sends no request',
-  { tag: '@demo' },
+  { tag: '@core' },
   async ({ desktop, folders }) => {
     const netLog = join(folders.home, 'net.json')
     const app = await desktop.launch({ args: [`--log-net-log=${netLog}`] })
@@ -77,7 +77,7 @@ test(
   },
 )
 
-test('the menu, more windows, and a crashed page', { tag: '@demo' }, async ({ desktop, cluster }) => {
+test('the menu, more windows, and a crashed page', { tag: '@core' }, async ({ desktop, cluster }) => {
   const { page, dialog, main } = await cluster.open('alerts')
   const app = await desktop.launch()
   const native = await NativeUi.attach(app)

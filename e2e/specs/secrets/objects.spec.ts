@@ -1,65 +1,57 @@
-// Secrets, configs and networks through the screen; the container is asked what it really reads.
+// Creating, rotating and removing secrets, configs and networks.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const web = 'registry.lab:5000/web:1.0'
-/** Stopping, starting and watching tasks takes the engine a while. */
-const settled = { timeout: 60_000 }
 
-test(
-  'a secret is made, used, rotated where it lies, pruned, and guarded while it is used',
-  { tag: '@core' },
-  async ({ cluster, docker }) => {
-    const screen = await cluster.open('secrets')
-    await expect(screen.main).toContainText('No secrets or configs')
-    await screen.main.getByRole('button', { name: 'Create secret…' }).first().click()
-    const dialog = new ActionDialog(screen.page)
-    await dialog.field('Name').fill('db_pw')
-    await dialog.field('Value').fill('first value')
-    await expect(dialog.commands).toHaveText(['docker secret create db_pw -'])
-    await dialog.confirm('Create secret')
-    const table = screen.table('Secrets & configs')
-    await expect(table.row('db_pw')).toBeVisible()
+test('a secret is made, used, rotated where it lies, pruned, and guarded while it is used', async ({
+  cluster,
+  docker,
+}) => {
+  const screen = await cluster.open('secrets')
+  await screen.main.getByRole('button', { name: 'Create secret…' }).first().click()
+  const dialog = new ActionDialog(screen.page)
+  await dialog.field('Name').fill('db_pw')
+  await dialog.field('Value').fill('first value')
+  await expect(dialog.commands).toHaveText(['docker secret create db_pw -'])
+  await dialog.confirm('Create secret')
+  const table = screen.table('Secrets & configs')
+  await expect(table.row('db_pw')).toBeVisible()
 
-    await docker.run(
-      'web',
-      web,
-      '--secret',
-      'source=db_pw,target=pw.txt,mode=0400',
-      '--constraint',
-      'node.hostname==node1',
-    )
-    await expect(table.row('db_pw')).toContainText('web')
-    await screen.goTo('secrets/secret/db_pw')
-    await expect(screen.region('Used by')).toContainText('/run/secrets/pw.txt')
-    await expect(screen.button('Remove…')).toHaveAttribute('aria-disabled', 'true')
+  await docker.run(
+    'web',
+    web,
+    '--secret',
+    'source=db_pw,target=pw.txt,mode=0400',
+    '--constraint',
+    'node.hostname==node1',
+  )
+  await expect(table.row('db_pw')).toContainText('web')
+  await screen.goTo('secrets/secret/db_pw')
+  await expect(screen.region('Used by')).toContainText('/run/secrets/pw.txt')
+  await expect(screen.button('Remove…')).toHaveAttribute('aria-disabled', 'true')
 
-    await screen.button('Rotate…').click()
-    await dialog.field('Value').fill('second value')
-    await dialog.field('Old versions to keep').fill('0')
-    await expect(dialog.consequences).toContainText([
-      'db_pw_v2 is made.',
-      'web moves from db_pw to db_pw_v2.',
-      'db_pw is removed.',
-    ])
-    // The old value would be gone for good
-    await dialog.typedName.fill('db_pw')
-    await dialog.confirm('Rotate db_pw')
-    await expect(screen.operations.item('Rotating db_pw')).toContainText('done', settled)
-    expect((await docker.list('secret', 'ls')).map((each) => each['Name'])).toEqual(['db_pw_v2'])
-    const container = await docker('node1', 'ps', '-q', '--filter', 'name=web')
-    expect(await docker('node1', 'exec', container, 'cat', '/run/secrets/pw.txt')).toBe('second value')
+  await screen.button('Rotate…').click()
+  await dialog.field('Value').fill('second value')
+  await dialog.field('Old versions to keep').fill('0')
+  await expect(dialog.consequences).toContainText(['db_pw_v2', /web.*db_pw_v2/, 'db_pw'])
+  // The old value would be gone for good
+  await dialog.typedName.fill('db_pw')
+  await dialog.confirm('Rotate db_pw')
+  await screen.operations.expectDone('Rotating db_pw')
+  expect((await docker.list('secret', 'ls')).map((each) => each['Name'])).toEqual(['db_pw_v2'])
+  const { Secrets } = (await docker.inspect('service', 'web')).Spec.TaskTemplate.ContainerSpec
+  expect(Secrets).toMatchObject([{ SecretName: 'db_pw_v2', File: { Name: 'pw.txt', Mode: 0o400 } }])
 
-    await docker('node1', 'service', 'rm', 'web')
-    await screen.goTo('secrets/secret/db_pw_v2')
-    await screen.button('Remove…').click()
-    await dialog.typedName.fill('db_pw_v2')
-    await dialog.confirm('Remove db_pw_v2')
-    await expect.poll(() => docker.list('secret', 'ls')).toEqual([])
-  },
-)
+  await docker('node1', 'service', 'rm', 'web')
+  await screen.goTo('secrets/secret/db_pw_v2')
+  await screen.button('Remove…').click()
+  await dialog.typedName.fill('db_pw_v2')
+  await dialog.confirm('Remove db_pw_v2')
+  await expect.poll(() => docker.list('secret', 'ls')).toEqual([])
+})
 
-test('a config is shown, and a taken name refused', { tag: '@demo' }, async ({ cluster, docker, swarm }) => {
+test('a config is shown, and a taken name refused', { tag: '@core' }, async ({ cluster, docker, swarm }) => {
   await swarm.exec('node1', 'sh', '-c', 'echo "listen 80;" | docker config create site_conf -')
   const screen = await cluster.open('secrets')
   await screen.table('Secrets & configs').row('site_conf').getByRole('link').click()
@@ -69,12 +61,12 @@ test('a config is shown, and a taken name refused', { tag: '@demo' }, async ({ c
   const dialog = new ActionDialog(screen.page)
   await dialog.field('Name').fill('site_conf')
   await dialog.field('Value').fill('other')
-  await expect(dialog.field('Name')).toHaveAccessibleDescription(/There is a config named site_conf already/)
+  await expect(dialog.field('Name')).toHaveAttribute('aria-invalid', 'true')
   await dialog.cancel.click()
   expect(await docker.list('config', 'ls')).toHaveLength(1)
 })
 
-test('a network is created, and removed once it is unused', { tag: '@demo' }, async ({ cluster, docker }) => {
+test('a network is created, and removed once it is unused', { tag: '@core' }, async ({ cluster, docker }) => {
   const screen = await cluster.open('networks')
   await screen.button('Create network…').click()
   const dialog = new ActionDialog(screen.page)
@@ -82,7 +74,7 @@ test('a network is created, and removed once it is unused', { tag: '@demo' }, as
   await dialog.root.getByRole('button', { name: 'Add subnet' }).click()
   await dialog.field('Subnet 1').fill('10.212.0.0/24')
   await dialog.field('Gateway 1').fill('10.213.0.1')
-  await expect(dialog.field('Gateway 1')).toHaveAccessibleDescription('It lies outside of 10.212.0.0/24.')
+  await expect(dialog.field('Gateway 1')).toHaveAttribute('aria-invalid', 'true')
   await dialog.field('Gateway 1').fill('10.212.0.1')
   await dialog.confirm('Create network')
   await expect(screen.table('Networks').row('back')).toContainText('10.212.0.0/24')

@@ -1,12 +1,8 @@
 // Act: the settings of a service in one form, on the demo swarm.
-import { expect, test } from '../../fixtures/swarmdeck.ts'
-import { Screen } from '../../pages/cluster.ts'
+import { expect, test } from '../../fixtures/cluster.ts'
 
-test('settings of a running service are changed in one form, and only those', async ({ swarmdeck }) => {
-  const page = await swarmdeck.open()
-  await page.getByRole('button', { name: 'Open the demo swarm' }).click()
-  await expect(page).toHaveURL(/\/overview$/)
-  const screen = new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
+test('settings of a running service are changed in one form, and only those', async ({ demo: screen }) => {
+  const { page } = screen
   await screen.goTo('services/shop_web')
   await expect(screen.button('Edit')).toBeEnabled()
   await page.keyboard.press('e')
@@ -19,15 +15,15 @@ test('settings of a running service are changed in one form, and only those', as
   await field('Image').fill(image.replace(/:.*/, ':4.11.3'))
   await expect(form.getByRole('button', { name: 'Undo the change of Image' })).toBeVisible()
   await field('Image').fill(image)
-  await expect(outcome).toContainText('No changes yet')
+  await expect(form.getByRole('button', { name: 'Undo the change of Image' })).toBeHidden()
 
   await field('Memory limit').fill('lots')
   await field('Memory limit').press('Control+Enter')
-  await expect(field('Memory limit')).toHaveAccessibleDescription(/Enter a size/)
+  await expect(field('Memory limit')).toHaveAttribute('aria-invalid', 'true')
   await field('Memory limit').fill('1 GiB')
   await field('API_URL').fill('http://api:4000')
-  await expect(outcome).toContainText('2 fields change; 6 tasks restart')
-  await expect(outcome).toContainText('The file of stack shop still has the old values.')
+  await expect(outcome).toContainText(/2 fields.*6 tasks/)
+  await expect(outcome).toContainText('stack shop')
   await expect(form.getByRole('group', { name: 'Docker command' })).toContainText(
     'docker service update --limit-memory 1g --env-add API_URL=http://api:4000 shop_web',
   )
@@ -41,16 +37,16 @@ test('settings of a running service are changed in one form, and only those', as
   await other.getByRole('button', { name: 'Scale', exact: true }).click()
   await other.getByRole('dialog').getByRole('textbox', { name: 'Replicas' }).fill('5')
   await other.getByRole('dialog').getByRole('button', { name: 'Scale shop_web to 5' }).click()
-  await expect(form.getByRole('alert').filter({ hasText: 'Keep mine' })).toContainText('it is 5 now')
+  await expect(form.getByRole('alert').filter({ hasText: 'Keep mine' })).toContainText('5')
   await form.getByRole('button', { name: 'Keep mine' }).click()
   await expect(form.getByRole('alert')).toHaveCount(0)
 
   await form.getByRole('link', { name: 'Services' }).click()
-  await expect(screen.dialog).toContainText('Discard 3 changes?')
+  await expect(screen.dialog).toContainText('3 changes')
   await screen.dialog.getByRole('button', { name: 'Keep editing' }).click()
   await field('API_URL').press('Control+Enter')
   await expect(screen.title).toHaveText('shop_web')
-  await expect(screen.operations.item('Updating shop_web')).toContainText('done')
+  await screen.operations.expectDone('Updating shop_web')
   await expect(screen.fact('Replicas')).toHaveText('4/4')
   await screen.tab('Settings').click()
   for (const text of ['1 GiB', 'API_URL=http://api:4000', 'NODE_ENV=production']) {

@@ -5,60 +5,60 @@ import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const settled = { timeout: 60_000 }
 
-test('nodes without a login of their own pull with the one kept here, also after an update without it', async ({
-  cluster,
-  docker,
-  lab,
-}) => {
-  test.setTimeout(300_000)
-  const registry = await privateRegistry(lab, docker, ['web:1.0', 'web:2.0'])
-  const image = (tag: string) => `${registry.server}/web:${tag}`
-  try {
-    const screen = await cluster.open('services')
-    await expect(screen.title).toHaveText('Services')
-    const { page } = screen
-    await page.evaluate(() => (location.hash = '/settings'))
-    const panel = page.getByRole('region', { name: 'Registries' })
-    await panel.getByRole('button', { name: 'Log in…' }).click()
-    const dialog = page.getByRole('dialog')
-    await dialog.getByRole('textbox', { name: 'Registry' }).fill(`https://${registry.server}/v2/`)
-    await dialog.getByRole('textbox', { name: 'User name' }).fill(registry.user)
-    const password = dialog.getByRole('textbox', { name: 'Password or access token' })
-    await password.fill('wrong')
-    await dialog.getByRole('button', { name: 'Log in', exact: true }).click()
-    await expect(dialog.getByRole('alert')).toContainText(`${registry.server} refuses this login`)
-    await password.fill(registry.password)
-    await dialog.getByRole('button', { name: 'Log in', exact: true }).click()
-    await expect(dialog).toBeHidden()
-    await expect(panel).toContainText(`${registry.user}, kept here`)
-    await panel.getByRole('button', { name: 'Test' }).click()
-    await expect(panel).toContainText('Login Succeeded')
+test(
+  'nodes without a login of their own pull with the one kept here, also after an update without it',
+  { tag: '@lab' },
+  async ({ cluster, docker, lab }) => {
+    test.setTimeout(300_000)
+    const registry = await privateRegistry(lab, docker, ['web:1.0', 'web:2.0'])
+    const image = (tag: string) => `${registry.server}/web:${tag}`
+    try {
+      const screen = await cluster.open('services')
+      await expect(screen.title).toHaveText('Services')
+      const { page } = screen
+      await page.evaluate(() => (location.hash = '/settings'))
+      const panel = page.getByRole('region', { name: 'Registries' })
+      await panel.getByRole('button', { name: 'Log in…' }).click()
+      const dialog = page.getByRole('dialog')
+      await dialog.getByRole('textbox', { name: 'Registry' }).fill(`https://${registry.server}/v2/`)
+      await dialog.getByRole('textbox', { name: 'User name' }).fill(registry.user)
+      const password = dialog.getByRole('textbox', { name: 'Password or access token' })
+      await password.fill('wrong')
+      await dialog.getByRole('button', { name: 'Log in', exact: true }).click()
+      await expect(dialog.getByRole('alert')).toHaveAttribute('data-code', 'registry.refused')
+      await password.fill(registry.password)
+      await dialog.getByRole('button', { name: 'Log in', exact: true }).click()
+      await expect(dialog).toBeHidden()
+      await expect(panel).toContainText(`${registry.user},`)
+      await panel.getByRole('button', { name: 'Test' }).click()
+      await expect(panel).toContainText('Login Succeeded')
 
-    // Without a login nobody pulls it: the service is made so, and waits.
-    await docker.run('priv', image('1.0'), '--mode', 'global')
-    await screen.goTo('services/priv')
-    await screen.button('Change image').click()
-    const update = new ActionDialog(page)
-    await update.field('Image').fill(image('2.0'))
-    await update.root.getByRole('checkbox', { name: 'Send registry credentials' }).check()
-    await update.root.getByRole('button', { name: /^Update priv/ }).click()
-    await expect(update.root).toBeHidden()
-    const running = async (tag: string) =>
-      (await docker.tasks('priv')).filter(
-        (task) => task['CurrentState']?.startsWith('Running') && task['Image']?.includes(tag),
-      ).length
-    await expect.poll(() => running('web:2.0'), settled).toBe(3)
+      // Without a login nobody pulls it: the service is made so, and waits.
+      await docker.run('priv', image('1.0'), '--mode', 'global')
+      await screen.goTo('services/priv')
+      await screen.button('Change image').click()
+      const update = new ActionDialog(page)
+      await update.field('Image').fill(image('2.0'))
+      await update.root.getByRole('checkbox', { name: 'Send registry credentials' }).check()
+      await update.root.getByRole('button', { name: /^Update priv/ }).click()
+      await expect(update.root).toBeHidden()
+      const running = async (tag: string) =>
+        (await docker.tasks('priv')).filter(
+          (task) => task['CurrentState']?.startsWith('Running') && task['Image']?.includes(tag),
+        ).length
+      await expect.poll(() => running('web:2.0'), settled).toBe(3)
 
-    // The engine keeps the login that the service has; nodes 2 and 3 have none of their own.
-    await screen.button('Change image').click()
-    await update.field('Image').fill(image('1.0'))
-    await update.root.getByRole('button', { name: /^Update priv/ }).click()
-    await expect(update.root).toBeHidden()
-    await expect.poll(() => running('web:1.0'), settled).toBe(3)
-    expect((await docker.inspect('service', 'priv')).Spec.TaskTemplate.ContainerSpec.Image).toContain(
-      '@sha256:',
-    )
-  } finally {
-    await registry.close()
-  }
-})
+      // The engine keeps the login that the service has; nodes 2 and 3 have none of their own.
+      await screen.button('Change image').click()
+      await update.field('Image').fill(image('1.0'))
+      await update.root.getByRole('button', { name: /^Update priv/ }).click()
+      await expect(update.root).toBeHidden()
+      await expect.poll(() => running('web:1.0'), settled).toBe(3)
+      expect((await docker.inspect('service', 'priv')).Spec.TaskTemplate.ContainerSpec.Image).toContain(
+        '@sha256:',
+      )
+    } finally {
+      await registry.close()
+    }
+  },
+)

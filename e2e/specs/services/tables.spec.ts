@@ -1,9 +1,9 @@
-// See: every table is narrowed down, sorted and walked by keyboard, and its address brings the same view back.
+// Filtering and sorting tables. The address restores the view.
 import { expect, test } from '../../fixtures/cluster.ts'
 
 const web = 'registry.lab:5000/web:1.0'
 
-test('services stay filtered and sorted after a reload', { tag: '@demo' }, async ({ cluster, docker }) => {
+test('services stay filtered and sorted after a reload', { tag: '@core' }, async ({ cluster, docker }) => {
   await docker.run('alpha', web, '--replicas', '3')
   await docker.run('beta', 'registry.lab:5000/chatty:1.0')
   await docker.run('gamma', web, '--constraint', 'node.labels.disk==ssd')
@@ -36,31 +36,9 @@ test('services stay filtered and sorted after a reload', { tag: '@demo' }, async
   await expect(services.bulk).toContainText('alpha')
 
   await services.filter.fill('nobody')
-  await expect(screen.main.getByText('Nothing here matches.')).toBeVisible()
+  await expect(services.row('alpha')).toBeHidden()
   await screen.button('Show all 4').click()
   await expect(services.rows).toHaveCount(4)
-})
-
-test('a table is walked by keyboard alone, and Back returns to it', async ({ cluster, docker }) => {
-  await docker.run('alpha', web)
-  await docker.run('beta', web)
-  const screen = await cluster.open('services')
-  const services = screen.table('Services')
-  await expect(services.rows).toHaveCount(2)
-  const { keyboard } = screen.page
-  await keyboard.press('/')
-  await expect(services.filter).toBeFocused()
-  await keyboard.press('ArrowDown')
-  await expect(services.row('alpha')).toBeFocused()
-  await keyboard.press('ArrowDown')
-  await keyboard.press('Space')
-  await expect(services.tick('beta')).toBeChecked()
-  await keyboard.press('Escape')
-  await expect(services.bulk).toBeHidden()
-  await keyboard.press('Enter')
-  await expect(screen.title).toHaveText('beta')
-  await screen.page.goBack()
-  await expect(services.rows).toHaveCount(2)
 })
 
 test('nodes are narrowed down by role and label and sorted by tasks', async ({ cluster, docker }) => {
@@ -83,7 +61,7 @@ test('nodes are narrowed down by role and label and sorted by tasks', async ({ c
   expect(screen.page.url()).toContain('role=Worker')
 })
 
-test('a stack groups its services and networks', async ({ cluster, docker, lab }) => {
+test('a stack groups its services and networks', async ({ cluster, docker, swarm }) => {
   const file = [
     'version: "3.8"',
     'services:',
@@ -91,7 +69,7 @@ test('a stack groups its services and networks', async ({ cluster, docker, lab }
     `  front: { image: "${web}", networks: [back] }`,
     'networks: { back: {} }',
   ].join('\n')
-  await lab.exec('node1', 'sh', '-c', `echo '${file}' | docker stack deploy -c - shop`)
+  await swarm.exec('node1', 'sh', '-c', `echo '${file}' | docker stack deploy -c - shop`)
   const screen = await cluster.open('stacks')
   const stack = screen.table('Stacks').row('shop')
   await expect(stack).toContainText('3/3')

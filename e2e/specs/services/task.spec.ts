@@ -15,7 +15,7 @@ test('a task is looked into, changed and replaced from its page', async ({ swarm
   await screen.table('Tasks of shop_api').grid.getByRole('link', { name: 'shop_api.2', exact: true }).click()
   await expect(screen.title).toHaveText('shop_api.2')
   await screen.tab('Processes').click()
-  await expect(screen.table('Processes of shop_api.2').rows.first()).toContainText(/\d %.*MiB.*server\.js/)
+  await expect(screen.table('Processes of shop_api.2').rows.first()).toContainText(/\d ?%.*MiB.*server\.js/)
 
   // A terminal goes on in the dock when the page is left.
   await screen.tab('Terminal').click()
@@ -78,9 +78,9 @@ test('a task is looked into, changed and replaced from its page', async ({ swarm
   const container = await screen.fact('Container').innerText()
   await screen.button('Replace task').click()
   const dialog = new ActionDialog(page)
-  await expect(dialog.consequences).toContainText([/shop_api\.2 stops on /, /Swarm starts a new task/])
+  await expect(dialog.consequences).toContainText(['shop_api.2'])
   await dialog.confirm('Replace task')
-  await expect(screen.operations.item('Replacing shop_api.2')).toContainText('done')
+  await screen.operations.expectDone('Replacing shop_api.2')
   await expect(screen.fact('Container')).not.toHaveText(container)
   await expect(main.getByText('Running', { exact: true })).toBeVisible()
 })

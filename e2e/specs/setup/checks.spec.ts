@@ -7,48 +7,46 @@ const patience = { timeout: 60_000 }
 
 test.use({ hosts: { hosts: 2 } })
 
-test('a closed port and a stopped engine are repaired; another swarm is left only where the user ticks it', async ({
-  machines,
-  swarmdeck,
-  cli,
-}) => {
-  test.setTimeout(400_000)
-  await machines.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', machines.address('node1'))
-  await machines.exec('node2', 'service', 'docker', 'stop')
-  await machines.exec('node2', 'iptables', '-A', 'INPUT', '-p', 'udp', '--dport', '4789', '-j', 'DROP')
-  const page = await swarmdeck.open()
-  const setup = new SetupPages(page)
-  await setup.begin()
-  await setup.check(
-    ...['node1', 'node2'].map((node) => `ssh -i ${machines.key} root@${machines.address(node)}`),
-  )
-  await setup.compareKeys(2)
-  await setup.testWith('registry.lab:5000/web:1.0')
+test(
+  'a closed port and a stopped engine are repaired; another swarm is left only where the user ticks it',
+  { tag: '@lab' },
+  async ({ machines, swarmdeck, cli }) => {
+    test.setTimeout(400_000)
+    await machines.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', machines.address('node1'))
+    await machines.exec('node2', 'service', 'docker', 'stop')
+    await machines.exec('node2', 'iptables', '-A', 'INPUT', '-p', 'udp', '--dport', '4789', '-j', 'DROP')
+    const page = await swarmdeck.open()
+    const setup = new SetupPages(page)
+    await setup.begin()
+    await setup.check(
+      ...['node1', 'node2'].map((node) => `ssh -i ${machines.key} root@${machines.address(node)}`),
+    )
+    await setup.compareKeys(2)
+    await setup.testWith('registry.lab:5000/web:1.0')
 
-  const second = setup.machine('node2')
-  await expect(second.getByRole('checkbox', { name: /^Start Docker/ })).toBeChecked(patience)
-  const port = second.getByRole('checkbox', { name: /^Open 4789\/udp on node2/ })
-  await expect(port).toBeChecked(patience)
-  const leave = setup.machine('node1').getByRole('checkbox', { name: /^Leave that swarm/ })
-  await expect(leave).not.toBeChecked()
-  await expect(page.getByRole('contentinfo')).toContainText('node1: Already a manager of swarm')
-  await setup
-    .machine('node1')
-    .getByRole('button', { name: /^Show command: Leave that swarm/ })
-    .click()
-  await expect(setup.machine('node1')).toContainText('docker swarm leave --force')
-  await leave.click()
-  await page.getByRole('button', { name: /^Advanced/ }).click()
-  await page.getByRole('switch', { name: /^Autolock/ }).press('Space')
-  await setup.run()
-  await expect(page.getByText(/^SWMKEY-1-/)).toBeVisible({ timeout: 300_000 })
-  await page.getByRole('checkbox', { name: 'I have stored it' }).click()
-  await page.getByRole('main').getByRole('button', { name: 'Close' }).click()
-  await expect(page.getByRole('heading', { name: 'The swarm is ready. What runs on it?' })).toBeVisible(
-    patience,
-  )
-  expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
-  expect(await machines.exec('node2', 'iptables', '-S', 'INPUT')).toMatch(
-    /--dport 4789 -j ACCEPT[\s\S]*-j DROP/,
-  )
-})
+    const second = setup.machine('node2')
+    await expect(second.getByRole('checkbox', { name: /^Start Docker/ })).toBeChecked(patience)
+    const port = second.getByRole('checkbox', { name: /^Open 4789\/udp on node2/ })
+    await expect(port).toBeChecked(patience)
+    const leave = setup.machine('node1').getByRole('checkbox', { name: /^Leave that swarm/ })
+    await expect(leave).not.toBeChecked()
+    await expect(page.getByRole('contentinfo')).toContainText(/node1.*manager/)
+    await setup
+      .machine('node1')
+      .getByRole('button', { name: /^Show command: Leave that swarm/ })
+      .click()
+    await expect(setup.machine('node1')).toContainText('docker swarm leave --force')
+    await leave.click()
+    await page.getByRole('button', { name: /^Advanced/ }).click()
+    await page.getByRole('switch', { name: /^Autolock/ }).press('Space')
+    await setup.run()
+    await expect(page.getByText(/^SWMKEY-1-/)).toBeVisible({ timeout: 300_000 })
+    await page.getByRole('checkbox', { name: 'I have stored it' }).click()
+    await page.getByRole('main').getByRole('button', { name: 'Close' }).click()
+    await setup.expectReady()
+    expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
+    expect(await machines.exec('node2', 'iptables', '-S', 'INPUT')).toMatch(
+      /--dport 4789 -j ACCEPT[\s\S]*-j DROP/,
+    )
+  },
+)

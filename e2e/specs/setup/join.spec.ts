@@ -3,7 +3,7 @@ import { expect, test } from '../../fixtures/machines.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
-test('machines join a swarm from its page', async ({ machines, swarmdeck, cli }) => {
+test('machines join a swarm from its page', { tag: '@lab' }, async ({ machines, swarmdeck, cli }) => {
   test.setTimeout(300_000)
   await cli('node1', 'swarm', 'init', '--advertise-addr', machines.address('node1'))
   const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1') })

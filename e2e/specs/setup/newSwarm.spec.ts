@@ -1,7 +1,8 @@
 // Fresh machines to a swarm, on real hosts, with few clicks: whatever can be found out or repaired is not asked for.
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from '@playwright/test'
+import { meet } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
@@ -24,68 +25,66 @@ async function countClicks(page: Page): Promise<() => Promise<number>> {
 test.describe('three machines, one without Docker, one that asks for a password', () => {
   test.use({ hosts: { hosts: 2, more: { node3: 'bare' } } })
 
-  test('become a verified swarm with 8 clicks at most', async ({ machines, swarmdeck, cli }) => {
-    test.setTimeout(500_000)
-    await machines.lab('uplink', 'on')
-    const page = await swarmdeck.open()
-    const clicks = await countClicks(page)
-    const setup = new SetupPages(page)
-    await setup.begin()
-    await setup.check(
-      `ssh -i ${machines.key} root@${machines.address('node1')}`,
-      `ops@${machines.address('node2')}`,
-      `ssh -i ${machines.key} root@${machines.address('node3')}`,
-    )
-    await setup.compareKeys(3)
-    await page.getByLabel(/^Password of ops@/).fill('swarm', { timeout: 60_000 })
-    await page.keyboard.press('Enter')
-    await setup.testWith(testImage)
-    await expect(setup.machine('node3').getByRole('checkbox', { name: /^Install Docker/ })).toBeChecked()
-    await setup.run()
-    await expect(page.getByRole('heading', { name: 'The swarm is ready. What runs on it?' })).toBeVisible({
-      timeout: 400_000,
-    })
-    expect(await clicks()).toBeLessThanOrEqual(8)
-    const listed = await cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}')
-    expect(listed.trim().split('\n').toSorted()).toEqual(['node1 Ready', 'node2 Ready', 'node3 Ready'])
-    expect(await cli('node1', 'service', 'ls', '-q')).toBe('')
-  })
+  test(
+    'become a verified swarm with 8 clicks at most',
+    { tag: '@lab' },
+    async ({ machines, swarmdeck, cli }) => {
+      test.setTimeout(500_000)
+      await machines.lab('uplink', 'on')
+      const page = await swarmdeck.open()
+      const clicks = await countClicks(page)
+      const setup = new SetupPages(page)
+      await setup.begin()
+      await setup.check(
+        `ssh -i ${machines.key} root@${machines.address('node1')}`,
+        `ops@${machines.address('node2')}`,
+        `ssh -i ${machines.key} root@${machines.address('node3')}`,
+      )
+      await setup.compareKeys(3)
+      await page.getByLabel(/^Password of ops@/).fill('swarm', { timeout: 60_000 })
+      await page.keyboard.press('Enter')
+      await setup.testWith(testImage)
+      await expect(setup.machine('node3').getByRole('checkbox', { name: /^Install Docker/ })).toBeChecked()
+      await setup.run()
+      await setup.expectReady()
+      expect(await clicks()).toBeLessThanOrEqual(8)
+      const listed = await cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}')
+      expect(listed.trim().split('\n').toSorted()).toEqual(['node1 Ready', 'node2 Ready', 'node3 Ready'])
+      expect(await cli('node1', 'service', 'ls', '-q')).toBe('')
+    },
+  )
 })
 
 test.describe('two machines that ssh gets into', () => {
   test.use({ hosts: { hosts: 2 } })
 
-  test('become a swarm with 5 clicks at most', { tag: '@smoke' }, async ({ machines, swarmdeck, cli }) => {
-    test.setTimeout(300_000)
-    const nodes = ['node1', 'node2']
-    const known = nodes.map((node) => {
-      const [type = '', key = ''] = readFileSync(join(machines.folder, node, 'host_key.pub'), 'utf8').split(
-        ' ',
+  test(
+    'become a swarm with 5 clicks at most',
+    { tag: ['@lab', '@core'] },
+    async ({ machines, swarmdeck, cli }) => {
+      test.setTimeout(300_000)
+      const nodes = ['node1', 'node2'] as const
+      meet(swarmdeck, machines, ...nodes)
+      writeFileSync(
+        join(swarmdeck.home, '.ssh', 'config'),
+        nodes
+          .map(
+            (node) =>
+              `Host ${node}\n  HostName ${machines.address(node)}\n  User root\n  IdentityFile ${machines.key}\n`,
+          )
+          .join(''),
       )
-      return `${machines.address(node)} ${type} ${key.trim()}\n`
-    })
-    writeFileSync(join(swarmdeck.home, '.ssh', 'known_hosts'), known.join(''), { mode: 0o600 })
-    writeFileSync(
-      join(swarmdeck.home, '.ssh', 'config'),
-      nodes
-        .map(
-          (node) =>
-            `Host ${node}\n  HostName ${machines.address(node)}\n  User root\n  IdentityFile ${machines.key}\n`,
-        )
-        .join(''),
-    )
-    const page = await swarmdeck.open()
-    const clicks = await countClicks(page)
-    const setup = new SetupPages(page)
-    await setup.begin()
-    for (const node of nodes) await page.getByRole('checkbox', { name: node, exact: true }).click()
-    await page.getByRole('button', { name: 'Check 2 machines' }).click()
-    await setup.testWith(testImage)
-    await setup.run()
-    await expect(page.getByRole('heading', { name: 'The swarm is ready. What runs on it?' })).toBeVisible({
-      timeout: 200_000,
-    })
-    expect(await clicks()).toBeLessThanOrEqual(5)
-    expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
-  })
+      const page = await swarmdeck.open()
+      const clicks = await countClicks(page)
+      const setup = new SetupPages(page)
+      await setup.begin()
+      for (const node of nodes) await page.getByRole('checkbox', { name: node, exact: true }).click()
+      await page.getByRole('button', { name: 'Check 2 machines' }).click()
+      await setup.testWith(testImage)
+      await setup.run()
+      await setup.expectReady()
+      expect(await clicks()).toBeLessThanOrEqual(5)
+      expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
+    },
+  )
 })

@@ -4,7 +4,7 @@ import { ActionDialog } from '../../pages/actionDialog.ts'
 
 test(
   'a volume that docker made is listed, and removed by its name',
-  { tag: '@demo' },
+  { tag: '@core' },
   async ({ cluster, docker }) => {
     await docker('node1', 'volume', 'create', 'spare')
     const screen = await cluster.open('storage')
@@ -14,7 +14,7 @@ test(
     const dialog = new ActionDialog(screen.page)
     await dialog.typedName.fill('spare')
     await dialog.confirm('Remove spare')
-    await expect(screen.operations.item('Removing spare')).toContainText('done')
+    await screen.operations.expectDone('Removing spare')
     expect(await docker('node1', 'volume', 'ls', '-q')).toBe('')
   },
 )

@@ -1,7 +1,7 @@
 // REST workflows that need real containers or SSH. The Docker CLI verifies each change.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
-import { addressOfNode, hasLab, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
+import { addressOfNode, hasLab, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import { restClient, type RestClient } from '../../../testing/server/restClient.ts'
 import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../webHost.ts'
@@ -137,5 +137,21 @@ describe.skipIf(!hasLab)('REST on a real swarm', () => {
     })
     const failure = { outcome: expect.stringMatching(/^(?!ok$)/) }
     expect(data).toMatchObject({ ended: true, leftBehind: [], lines: [failure, failure] })
+  })
+
+  it('distinguishes a stopped engine from one that is not installed', async () => {
+    const endpoint = sshTo(2, { socket: '/run/missing.sock' })
+    const added = await rest.post('/api/connections', { name: 'missing', endpoint })
+    const path = `/api/connections/${added.data.id}`
+    const shell = (script: string) => labScript('exec', 'node2', 'sh', '-c', script)
+    const programs = shell('realpath $(which -a docker dockerd) /etc/init.d/docker | sort -u | xargs').trim()
+    expect(await rest.post(`${path}/test`)).toMatchObject({ code: 'docker.notRunning' })
+    shell(`for file in ${programs}; do mv $file $file.hidden; done`)
+    try {
+      expect(await rest.post(`${path}/test`)).toMatchObject({ code: 'docker.notFound' })
+    } finally {
+      shell(`for file in ${programs}; do mv $file.hidden $file; done`)
+      await rest.delete(path)
+    }
   })
 })

@@ -1,10 +1,8 @@
-// Backups: a destination is chosen on the way to the first one, the copy is listed, tested and restored.
-import { mkdirSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { hasS3Server, type S3Server, startS3Server } from '../../src/testing/backups/s3Fixture.ts'
-import { test as base, expect } from '../fixtures/cluster.ts'
-import { runs } from '../fixtures/docker.ts'
-import { ActionDialog } from '../pages/actionDialog.ts'
+// Backs up a real volume to a real S3 server.
+import { hasS3Server, type S3Server, startS3Server } from '../../../src/testing/backups/s3Fixture.ts'
+import { test as base, expect } from '../../fixtures/cluster.ts'
+import { runs } from '../../fixtures/docker.ts'
+import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const test = base.extend<{ s3: S3Server }>({
   s3: [
@@ -19,56 +17,9 @@ const test = base.extend<{ s3: S3Server }>({
   ],
 })
 
-test.describe(() => {
-  // The lab has no PostgreSQL image.
-  test.use({ demoOnly: true })
-
-  test(
-    'a database is backed up to a folder and restored',
-    { tag: '@demo' },
-    async ({ cluster, docker, swarmdeck }) => {
-      const folder = join(swarmdeck.home, 'backups')
-      mkdirSync(folder)
-      const mount = 'type=volume,source=shop_db-data,target=/var/lib/postgresql/data'
-      await docker.run('shop_db', 'postgres:17', '--mount', mount, '--constraint', 'node.hostname==node1')
-      const screen = await cluster.open()
-      await expect(screen.region('Needs attention')).toContainText('Data of shop_db has no backup')
-      await screen.main.getByRole('link', { name: 'Show backups' }).click()
-      await expect(screen.main.getByRole('row', { name: /No backup shop_db/ })).toContainText('is on node1')
-      await screen.button('Back up shop_db').click()
-
-      const dialog = screen.page.getByRole('dialog')
-      await dialog.getByRole('textbox', { name: 'Name' }).fill('disk')
-      const path = dialog.getByRole('textbox', { name: 'Folder' })
-      await path.fill(join(folder, 'missing'))
-      await dialog.getByRole('button', { name: 'Add destination' }).click()
-      await expect(dialog).toContainText('does not exist')
-      await path.fill(folder)
-      await dialog.getByRole('button', { name: 'Add destination' }).click()
-      await expect(dialog).toContainText('1 database is dumped')
-      await dialog.getByRole('button', { name: 'Back up shop_db' }).click()
-
-      const row = screen.main.getByRole('row', { name: /Backed up shop_db/ })
-      await expect(row).toContainText('disk')
-      expect(readdirSync(join(folder, 'lab', 'shop_db'))).toEqual([
-        expect.stringMatching(/Z-\w+\.json$/),
-        expect.stringMatching(/Z-\w+\.sql\.zst$/),
-      ])
-
-      await row.getByRole('button', { name: 'Restore shop_db' }).click()
-      await expect(dialog).toContainText('This backup has never been restored')
-      await dialog.getByRole('textbox', { name: 'Name' }).fill('shop_db-again')
-      await expect(dialog).toContainText('loaded into the new volume shop_db-again on node1')
-      await dialog.getByRole('button', { name: 'Restore into new volume' }).click()
-      await screen.main.getByRole('link', { name: 'Volumes', exact: true }).click()
-      await expect(screen.main.getByRole('row', { name: /shop_db-again/ })).toBeVisible({ timeout: 30_000 })
-    },
-  )
-})
-
 test(
   'an encrypted backup to S3 restores the same data',
-  { tag: '@smoke' },
+  { tag: ['@lab', '@core'] },
   async ({ cluster, docker, lab, s3 }) => {
     // Deriving the key and encrypting take minutes when other tests keep the processors busy.
     test.setTimeout(720_000)
@@ -121,9 +72,9 @@ test(
     await inVolume('uploads', 'rm -r photos note')
     await row.getByRole('button', { name: 'Restore uploads' }).click()
     await dialog.field('Name').fill('uploads-restored')
-    await expect(dialog.root).toContainText('new volume uploads-restored on node1')
+    await expect(dialog.root).toContainText(/uploads-restored.*node1/)
     await dialog.confirm('Restore into new volume')
-    await expect(screen.operations.item('Restoring uploads')).toContainText('done', { timeout: 300_000 })
+    await screen.operations.expectDone('Restoring uploads', 300_000)
     expect(await checksums('uploads-restored')).toBe(original)
   },
 )

@@ -1,0 +1,52 @@
+// The browser host stops while a page is open.
+import { createServer } from 'node:net'
+import { expect, screenOf, test } from '../../fixtures/connect.ts'
+import { startBrowserHost } from '../../fixtures/host.ts'
+
+test(
+  'the program behind the page is killed: told at once, and taken up again where its token is the same',
+  { tag: '@browser' },
+  async ({ page, folders }) => {
+    test.setTimeout(240_000)
+    const port = await freePort()
+    const start = (token: string) =>
+      startBrowserHost(folders, ['--demo', '--port', String(port), '--token', token])
+    const first = await start('the-token-of-this-page')
+    const { link } = screenOf(page)
+    try {
+      await page.goto(first.address)
+      await link.isUp()
+      await first.kill()
+      await expect(link.banner).toBeVisible()
+      await expect(
+        page.getByRole('region', { name: 'Nodes and their tasks' }),
+        'the last picture stays',
+      ).toBeVisible()
+    } finally {
+      await first.kill()
+    }
+    const second = await start('the-token-of-this-page')
+    try {
+      await expect(link.banner).toBeHidden({ timeout: 60_000 })
+      await link.isUp()
+    } finally {
+      await second.kill()
+    }
+    await expect(link.banner).toBeVisible()
+    const third = await start('another-token-of-another-run')
+    try {
+      await expect(page.getByRole('alert')).toHaveAttribute('data-code', 'rpc.forbidden', { timeout: 60_000 })
+    } finally {
+      await third.stop()
+    }
+  },
+)
+
+function freePort(): Promise<number> {
+  return new Promise((resolve) => {
+    const probe = createServer().listen(0, '127.0.0.1', () => {
+      const address = probe.address()
+      probe.close(() => resolve(typeof address === 'object' && address !== null ? address.port : 0))
+    })
+  })
+}

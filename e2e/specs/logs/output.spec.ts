@@ -1,0 +1,205 @@
+// The log viewer with output that only real containers can produce.
+import { type Docker, runs } from '../../fixtures/docker.ts'
+import { expect, test } from '../../fixtures/cluster.ts'
+import { type DownloadedLine, Logs } from '../../pages/logs.ts'
+
+test.use({ acceptDownloads: true })
+
+const chatty = 'registry.lab:5000/chatty:1.0'
+/** Its node may still have to pull the image. */
+const pulled = { timeout: 60_000 }
+
+/** A service that writes 20 lines, one of them to stderr after them, and two seconds later 5 more. */
+async function teller(docker: Docker): Promise<void> {
+  const script =
+    'for i in $(seq 20); do echo "line $i"; done; echo "something went wrong" >&2; sleep 2; ' +
+    'for i in $(seq 21 25); do echo "line $i"; done; sleep 100000'
+  const quiet = ['--detach', '--quiet', '--stop-grace-period', '0s']
+  await docker('node1', 'service', 'create', ...quiet, '--name', 'teller', chatty, 'sh', '-c', script)
+}
+
+/** The numbers that chatty's lines of one task bear. */
+const numbersOf = (lines: readonly DownloadedLine[], task: string): number[] =>
+  lines.filter((line) => line.task === task).map((line) => Number(/^line (\d+) from /.exec(line.text)?.[1]))
+
+test(
+  'follows a log, marks stderr, searches it and selects a range',
+  { tag: '@lab' },
+  async ({ cluster, docker }) => {
+    await teller(docker)
+    const screen = await cluster.open('services/teller/logs')
+    const logs = new Logs(screen.page)
+    await expect(logs.line('line 1')).toBeVisible(pulled)
+    await expect(logs.line('line 25')).toBeVisible()
+    await expect(logs.lines.getByText('stderr', { exact: true })).toHaveCount(1)
+    const told = await docker('node1', 'service', 'logs', '--raw', '--no-trunc', 'teller')
+    const shown = await logs.download()
+    expect(shown.filter((line) => line.stream === 'stdout').map((line) => line.text)).toEqual(
+      told.split('\n').filter((line) => line.startsWith('line ')),
+    )
+    expect(shown.filter((line) => line.stream === 'stderr')).toMatchObject([
+      { task: 'teller.1', text: 'something went wrong' },
+    ])
+
+    await test.step('search', async () => {
+      await screen.page.keyboard.press('/')
+      await expect(logs.search).toBeFocused()
+      await logs.search.fill('LINE 2')
+      await expect(logs.hits).toHaveText('7 lines')
+      await expect(logs.marks).toHaveText(Array.from({ length: 7 }, () => 'line 2'))
+      await logs.search.press('Enter')
+      await logs.search.press('Enter')
+      await expect(logs.hits).toHaveText('2 of 7')
+      await expect(logs.follow).toBeVisible()
+      await logs.search.press('Shift+Enter')
+      await expect(logs.hits).toHaveText('1 of 7')
+      await logs.search.fill('nobody says this')
+      await expect(logs.hits).toHaveText('No hits')
+
+      await logs.search.fill('LINE 2')
+      await logs.pane.getByRole('button', { name: 'Search the past' }).click()
+      await screen.page.getByRole('menuitem', { name: 'Last hour' }).click()
+      await expect(logs.pane.getByText(/match.*last hour/)).toBeVisible()
+      await expect(logs.hits).toHaveText('7 lines')
+      await logs.search.fill('something')
+      await expect(logs.line('something went wrong')).toBeVisible()
+      await logs.pane.getByRole('button', { name: 'Back to the log' }).click()
+      await expect(logs.pause).toBeVisible()
+      await logs.search.fill('')
+    })
+
+    await test.step('select a range', async () => {
+      const pause = Date.parse(shown.find((line) => line.text === 'line 20')?.at ?? '') + 1000
+
+      await logs.custom('Last 500 lines', { tail: '3' })
+      await expect(logs.line('line 22')).toBeHidden()
+      await expect(logs.line('line 25')).toBeVisible()
+      expect((await logs.download()).map((line) => line.text)).toEqual(['line 23', 'line 24', 'line 25'])
+
+      await logs.custom('3 lines', { since: new Date(pause).toISOString() })
+      await expect(logs.line('line 21')).toBeVisible()
+      await expect(logs.line('line 20')).toBeHidden()
+
+      await logs.custom('All since', { since: 'yesterday', tail: '1.5' })
+      await expect(logs.since).toHaveAttribute('aria-invalid', 'true')
+      await expect(logs.tail).toHaveAttribute('aria-invalid', 'true')
+    })
+  },
+)
+
+test('the reason a task gives on stderr is in its own log', { tag: '@lab' }, async ({ cluster, docker }) => {
+  await docker.run('crash', 'registry.lab:5000/crash:1.0', '--restart-delay', '2s')
+  const screen = await cluster.open('services/crash')
+  await screen.main.getByRole('checkbox', { name: 'With ended tasks' }).check()
+  await screen
+    .table('Tasks of crash')
+    .rows.filter({ hasText: 'Failed' })
+    // The newest: the engine forgets the oldest after a few more.
+    .first()
+    .getByRole('link', { name: 'Logs of crash.1' })
+    .click()
+  const logs = new Logs(screen.page)
+  await expect(screen.main.getByText('Only crash.1')).toBeVisible()
+  await expect(logs.lines.getByText('about to fail')).toHaveCount(1)
+  await expect(logs.lines.getByText('stderr', { exact: true })).toHaveCount(1)
+  await screen.button('All tasks').click()
+  await expect(logs.lines.getByText('about to fail').nth(1)).toBeVisible()
+})
+
+test(
+  'a pause holds still and counts, and nothing is missing when it follows again',
+  { tag: '@lab' },
+  async ({ cluster, docker }) => {
+    await docker.run('chatty', chatty, '--replicas', '2', '--env', 'RATE=200')
+    await runs(docker, 'chatty')
+    const screen = await cluster.open('services/chatty/logs')
+    const logs = new Logs(screen.page)
+    await logs.range('Last 500 lines', 'Everything')
+    await expect(logs.lines.getByText(/^line \d{3,} from/).first()).toBeVisible()
+
+    await logs.pause.click()
+    await expect(logs.follow).toBeVisible()
+    const held = await logs.lines.innerText()
+    await expect(logs.waiting).toHaveText(/^(\d{3,}|\d,\d{3}) new lines$/, { timeout: 20_000 })
+    expect(await logs.lines.innerText()).toBe(held)
+
+    await logs.waiting.click()
+    await expect(logs.lines).not.toHaveText(held)
+    await logs.pause.click()
+    const lines = await logs.download()
+    const stamps = lines.map((line) => line.at)
+    expect(stamps).toEqual([...stamps].sort())
+    for (const task of ['chatty.1', 'chatty.2']) {
+      const numbers = numbersOf(lines, task)
+      expect(numbers.length, task).toBeGreaterThan(200)
+      expect(numbers, task).toEqual(numbers.map((_, index) => index + 1))
+    }
+    // One task is left out by its tick.
+    await logs.pane.getByRole('checkbox', { name: /^chatty\.2/ }).click()
+    expect(numbersOf(await logs.download(), 'chatty.2')).toEqual([])
+  },
+)
+
+test(
+  'whoever scrolls up in a flood stays where they were, and finds all lines above',
+  { tag: '@lab' },
+  async ({ cluster, docker }) => {
+    const awk =
+      'BEGIN{for(i=1;i<=150000;i++){print "flood " i; if(i%300==0){fflush(); system("usleep 100000")}}}'
+    const quiet = ['--detach', '--quiet', '--stop-grace-period', '0s']
+    await docker(
+      'node1',
+      'service',
+      'create',
+      ...quiet,
+      '--name',
+      'flood',
+      chatty,
+      '/bin/busybox',
+      'awk',
+      awk,
+    )
+    const { page } = await cluster.open('services/flood/logs')
+    const logs = new Logs(page)
+    const drawn = async (): Promise<number[]> =>
+      (await logs.lines.getByText(/^flood \d+$/).allTextContents()).map((text) => Number(text.slice(6)))
+    await expect(logs.lines).toBeVisible(pulled)
+    await expect.poll(async () => (await drawn()).length).toBeGreaterThan(0)
+    const [early = 0] = await drawn()
+    await expect.poll(async () => (await drawn())[0], pulled).toBeGreaterThan(early + 9_000)
+    await logs.lines.hover()
+    const [last = 0] = await drawn()
+    await page.mouse.wheel(0, -100)
+    await expect(logs.waiting).toBeVisible()
+    expect((await drawn())[0]).toBeGreaterThan(last - 100)
+    await logs.lines.press('Home')
+    await expect.poll(async () => (await drawn())[0]).toBeLessThanOrEqual(early)
+  },
+)
+
+test(
+  'fields of lines stand as columns, and a node has one log of all its tasks',
+  { tag: '@lab' },
+  async ({ cluster, docker }) => {
+    const line = '{"level":"warn","msg":"slow answer","path":"/p/%s","user":{"id":%s}}\\n'
+    const script = `for i in 1 2 3 4; do printf '${line}' $i $i; done; sleep 100000`
+    const service = ['service', 'create', '--detach', '--quiet', '--constraint', 'node.hostname==node2']
+    await docker('node1', ...service, '--name', 'fields', chatty, 'sh', '-c', script)
+    await docker.run('chatty', chatty, '--constraint', 'node.hostname==node1')
+    const screen = await cluster.open('services/fields/logs')
+    const logs = new Logs(screen.page)
+    await logs.lines.getByRole('button', { name: 'Show all 4 lines that say the same' }).click(pulled)
+    await expect(logs.line('slow answer').nth(3)).toBeVisible()
+    await expect(logs.line('/p/3')).toBeVisible()
+    await logs.lines.getByRole('button', { name: 'All of this line' }).nth(2).click()
+    await expect(logs.lines.getByRole('term').filter({ hasText: 'user.id' })).toBeVisible()
+    await logs.lines.getByRole('button', { name: '/p/3' }).click()
+    await expect(logs.line('slow answer')).toHaveCount(1)
+    await logs.pane.getByRole('switch', { name: 'Fields as columns' }).click()
+    await expect(logs.lines).toContainText('{"level":"warn"')
+
+    await cluster.open('nodes/node2?tab=logs')
+    await expect(logs.pane.getByRole('checkbox', { name: /^fields\.1/ })).toBeVisible()
+    await expect(logs.pane.getByRole('checkbox', { name: /^chatty/ })).toHaveCount(0)
+  },
+)
