@@ -1,7 +1,7 @@
 # Images of databases from Debian's packages, with the variables, folders and first start of the official images. Sourced by lab.sh.
 # They share one layer.
 
-# Every lab imports, pushes and pulls the layer, so it holds little besides the servers and their clients.
+# Every lab pulls the layer, so it holds little besides the servers and their clients.
 UNUSED_IN_DATABASES=(
   ./{dev,proc,sys,var/cache}/'*' ./var/lib/{apt,dpkg,mysql,postgresql}/'*' ./usr/share/{doc,man,locale,i18n}/'*'
   'libLLVM*' 'libz3*' llvmjit.so 'python3*' systemd './usr/bin/aria_*' './usr/bin/myisam*'
@@ -10,17 +10,33 @@ UNUSED_IN_DATABASES=(
 
 # $1 empty: those of Debian 12; newer: those of Debian 13
 push_databases() {
-  local name=databases postgres=15 mariadb=10.11 redis=7 root
+  local name=databases postgres=15 mariadb=10.11 redis=7 root cache image
   [ "$1" != newer ] || { name=databases-newer postgres=17 mariadb=11.8 redis=8; }
   [ ! -e "$LAB/$name" ] || return 0
   base "$name"; root=$(base_of "$name")
+  # The first lab builds the images and saves the registry's new files. `base` holds its lock until then.
+  cache="$root.images-$(cat "$HERE"/database*.sh | cksum | cut -d' ' -f1).tar"
+  if [ -e "$cache" ]; then
+    flock -u 8
+    tar -C "$LAB/registry" -xf "$cache"
+    for image in "postgres:$postgres" "mariadb:$mariadb" "redis:$redis"; do on node1 docker pull -q "$REGISTRY/$image" >/dev/null; done
+  else
+    touch "$LAB/before-databases"
+    build_databases "$root" "$postgres" "$mariadb" "$redis"
+    (cd "$LAB/registry" && find . -type f -newer "$LAB/before-databases" | tar -cf "$cache.part" -T -)
+    mv "$cache.part" "$cache"
+  fi
+  : >"$LAB/$name"
+}
+
+build_databases() {
+  local root=$1 postgres=$2 mariadb=$3 redis=$4
   mkdir -p "$root/docker-entrypoint-initdb.d"
   printf '%s\n' "${UNUSED_IN_DATABASES[@]}" | tar -C "$root" -c --exclude-from=- . \
     -C "$HERE" --mode=a+rx --transform='s,^database-start.sh$,./usr/bin/docker-entrypoint.sh,' database-start.sh | on node1 docker import - databases >/dev/null
   push_database "postgres:$postgres" /var/lib/postgresql/data "PGDATA=/var/lib/postgresql/data PATH=/usr/lib/postgresql/$postgres/bin:/usr/sbin:/usr/bin:/sbin:/bin" postgres 'STOPSIGNAL SIGINT'
   push_database "mariadb:$mariadb" /var/lib/mysql 'LANG=C.UTF-8' mariadbd
   push_database "redis:$redis" /data 'LANG=C.UTF-8' redis-server 'WORKDIR /data'
-  : >"$LAB/$name"
 }
 
 # $1 name:tag, $2 folder of its data, $3 variables, $4 the server, $5 one more Dockerfile line
