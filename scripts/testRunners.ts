@@ -71,7 +71,8 @@ export async function vitest(
       ...(options.grep === undefined ? [] : ['-t', options.grep]),
       ...(options.files ?? []),
     ],
-    options,
+    // Vitest ignores FORCE_COLOR=0.
+    { ...options, env: { NO_COLOR: '1', ...options.env } },
   )
   const read = readReport(report, code)
   // Tests that were not asked for count as skipped there, and are left out.

@@ -18,8 +18,9 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
+      # `package` has its own job. `traefik` needs TRAEFIK_PATH, and a part that runs no test fails.
       - id: list
-        run: echo "names=$(npm run --silent test:all -- --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(npm run --silent test:all -- --list | grep -vxE 'package|traefik' | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
 
   package:
     runs-on: ubuntu-24.04
@@ -71,7 +72,7 @@ jobs:
         part: ${{ fromJSON(needs.parts.outputs.names) }}
     name: ${{ matrix.part }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 90
     # The lab needs root, network namespaces and a disk that is not an overlay for the engines' own overlays.
     container:
       image: debian:12
