@@ -13,8 +13,10 @@ export async function eventually(check: () => void | Promise<void>, within = 120
       await check()
       return Date.now() - began
     } catch (error) {
-      if (Date.now() - began > within) throw error
-      await new Promise((resolve) => setTimeout(resolve, 50))
+      const elapsed = Date.now() - began
+      if (elapsed > within) throw error
+      // Most checks start a process, so a long wait polls less often and leaves the CPU to other labs.
+      await new Promise((resolve) => setTimeout(resolve, Math.min(50 + elapsed / 20, 1000)))
     }
   }
 }

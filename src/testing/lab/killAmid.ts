@@ -1,15 +1,22 @@
 // For lab tests: a program that dies in the middle of what it does, as by kill -9 or a power cut.
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { join } from 'node:path'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../shared/actions/index.ts'
 
-/** Resolves once it is dead. @param step counted from 0; it is killed as soon as that one is under way */
+/**
+ * Resolves once the process is dead.
+ *
+ * @param step the index of the step during which it is killed
+ * @param beforeKill delays the kill until a condition holds
+ */
 export async function killAmid(
   lab: FreshLab,
   data: string,
   action: ActionInput,
   step: number,
+  beforeKill?: () => Promise<unknown>,
 ): Promise<void> {
   const given = JSON.stringify({
     data,
@@ -27,8 +34,11 @@ export async function killAmid(
     child.once('exit', (code) => reject(new Error(`it ended by itself: ${code}`)))
   })
   child.removeAllListeners('exit')
-  await new Promise<void>((resolve) => {
-    child.once('exit', () => resolve())
+  const exited = once(child, 'exit')
+  try {
+    await beforeKill?.()
+  } finally {
     child.kill('SIGKILL')
-  })
+    await exited
+  }
 }

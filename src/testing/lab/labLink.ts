@@ -6,13 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { EngineConnection } from '../../main/core/docker/connection.ts'
-
-const folder = process.env['SWARMDECK_LAB']
-const net = process.env['SWARMDECK_LAB_NET'] ?? '10.77.0'
-
-/** Why lab tests cannot run here; null where they can. */
-export const noLab = folder === undefined ? 'SWARMDECK_LAB is not set: no lab is up' : null
-if (noLab !== null) process.stdout.write(`lab tests skipped: ${noLab}\n`)
+import { lab, labNet } from './labMachines.ts'
 
 export const registry = 'registry.lab:5000'
 const run = promisify(execFile)
@@ -27,7 +21,7 @@ export async function labShell(line: string): Promise<string> {
   const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
   const { stdout } = await run(
     'ssh',
-    ['-i', join(folder ?? '', 'id_ed25519'), ...options.flatMap((o) => ['-o', o]), `root@${net}.11`, line],
+    ['-i', join(lab, 'id_ed25519'), ...options.flatMap((o) => ['-o', o]), `root@${labNet}.11`, line],
     { maxBuffer: 64 * 1024 * 1024 },
   )
   return stdout.trim()
@@ -35,13 +29,12 @@ export async function labShell(line: string): Promise<string> {
 
 /** A link of its own to node1; close it. */
 export function labConnection(): EngineConnection {
-  const lab = folder ?? ''
   const blob = readFileSync(join(lab, 'node1', 'host_key.pub'), 'utf8').split(' ')[1] ?? ''
   const hash = createHash('sha256').update(Buffer.from(blob, 'base64')).digest('base64').replace(/=+$/, '')
   return new EngineConnection({
     endpoint: {
       kind: 'ssh',
-      host: `${net}.11`,
+      host: `${labNet}.11`,
       port: 22,
       user: 'root',
       auth: { kind: 'key', path: join(lab, 'id_ed25519') },

@@ -54,7 +54,9 @@ export function labRepository(app: string, lab: () => LabApp): LabRepository {
     write: (page) =>
       commit(page, {
         'page.txt': page,
-        Dockerfile: 'FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nEXPOSE 80\n',
+        // httpd ignores SIGTERM, so each stop would take the whole grace period.
+        Dockerfile:
+          'FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
       }),
     commit,
     wish,

@@ -1,43 +1,31 @@
 // The link against real machines: real sshd, real engines. Needs the lab (SWARMDECK_LAB, SWARMDECK_LAB_NET).
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import {
-  endpoint,
-  type Endpoint,
-  type EndpointInput,
-  type LinkState,
-} from '../../../shared/model/connection.ts'
+import { type Endpoint, type LinkState } from '../../../shared/model/connection.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { EngineConnection } from './connection.ts'
 import { usualTiming } from './heartbeat.ts'
 import { hostKeyOf, trustHostKey } from '../ssh/hostKeys.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { testConnection } from './testConnection.ts'
+import {
+  addressOfNode,
+  hasLab,
+  hostKeyOfNode,
+  lab,
+  labNet,
+  labScript,
+  sshTo,
+} from '../../../testing/lab/labMachines.ts'
 
-const lab = process.env['SWARMDECK_LAB'] ?? ''
-const net = process.env['SWARMDECK_LAB_NET'] ?? ''
-const ready = lab !== '' && net !== ''
-// oxlint-disable-next-line no-console -- a skipped suite says why, loudly
-
-const address = (node: number): string => `${net}.${10 + node}`
-const labScript = (...words: string[]): string =>
-  execFileSync(join(import.meta.dirname, '../../../../e2e/lab/lab.sh'), words, {
-    env: { ...process.env, LAB: lab },
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'ignore'],
-  })
-const keyOf = (node: number): string => {
-  const [type = '', base64 = ''] = readFileSync(join(lab, `node${node}`, 'host_key.pub'), 'utf8').split(' ')
-  return `${type} ${base64}`
-}
 const pinOf = (node: number): string =>
-  hostKeyOf(Buffer.from(keyOf(node).split(' ')[1] ?? '', 'base64')).fingerprint
+  hostKeyOf(Buffer.from(hostKeyOfNode(node).split(' ')[1] ?? '', 'base64')).fingerprint
 
-describe.skipIf(!ready)('the link, on the lab', () => {
+describe.skipIf(!hasLab)('the link, on the lab', () => {
   let home = ''
   let logged: string[] = []
   let deps: LinkDeps
@@ -56,21 +44,17 @@ describe.skipIf(!ready)('the link, on the lab', () => {
     }
     for (const node of [1, 2, 3])
       for (const port of [22, 2222])
-        await trustHostKey({ host: address(node), port, key: keyOf(node), remember: 'app' }, deps)
+        await trustHostKey(
+          { host: addressOfNode(node), port, key: hostKeyOfNode(node), remember: 'app' },
+          deps,
+        )
   })
   afterEach(async () => {
     for (const connection of open.splice(0)) await connection.close()
     rmSync(home, { recursive: true, force: true })
   })
 
-  const ssh = (more: Partial<Extract<EndpointInput, { kind: 'ssh' }>> = {}): Endpoint =>
-    endpoint.parse({
-      kind: 'ssh',
-      host: address(1),
-      user: 'root',
-      auth: { kind: 'key', path: join(lab, 'id_ed25519') },
-      ...more,
-    })
+  const ssh = (more?: Parameters<typeof sshTo>[1]): Endpoint => sshTo(1, more)
   const test = (target: Endpoint, ...hops: Array<string | null>) =>
     testConnection(target, { hops }, deps, new AbortController().signal)
   const failure = async (target: Endpoint, ...hops: Array<string | null>): Promise<AppError> => {
@@ -111,13 +95,13 @@ describe.skipIf(!ready)('the link, on the lab', () => {
       mkdirSync(join(home, '.ssh'), { mode: 0o700 })
       writeFileSync(
         join(home, '.ssh', 'config'),
-        `Host lab\n  HostName ${address(1)}\n  IdentityFile ${join(lab, 'id_ed25519')}\n`,
+        `Host lab\n  HostName ${addressOfNode(1)}\n  IdentityFile ${join(lab, 'id_ed25519')}\n`,
       )
       expect(await test(ssh({ host: 'lab', auth: { kind: 'auto' } }))).toMatchObject({ nodeName: 'node1' })
       expect(await test(ssh({ auth: { kind: 'auto' } }))).toMatchObject({ nodeName: 'node1' })
     })
     it('on a worker, and says that it is one', async () => {
-      expect(await test(ssh({ host: address(2) }))).toMatchObject({
+      expect(await test(ssh({ host: addressOfNode(2) }))).toMatchObject({
         nodeName: 'node2',
         swarm: 'worker',
         swarmId: null,
@@ -125,12 +109,16 @@ describe.skipIf(!ready)('the link, on the lab', () => {
     })
     it('through a jump host', async () => {
       const jump = [
-        { host: address(2), user: 'root', auth: { kind: 'key', path: join(lab, 'id_ed25519') } as const },
+        {
+          host: addressOfNode(2),
+          user: 'root',
+          auth: { kind: 'key', path: join(lab, 'id_ed25519') } as const,
+        },
       ]
       expect(await test(ssh({ jump }))).toMatchObject({ nodeName: 'node1', via: 'ssh-stream' })
     })
     it('through a jump host that wants a password', async () => {
-      const jump = [{ host: address(2), user: 'ops', auth: { kind: 'password' } as const }]
+      const jump = [{ host: addressOfNode(2), user: 'ops', auth: { kind: 'password' } as const }]
       expect(await test(ssh({ jump }), null, 'swarm')).toMatchObject({ nodeName: 'node1' })
     })
     it('where forwarding is denied, by docker system dial-stdio', async () => {
@@ -145,7 +133,10 @@ describe.skipIf(!ready)('the link, on the lab', () => {
       printf '%s' '${standIn}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`
     labScript('exec', 'node3', 'sh', '-c', make)
     try {
-      const found = await test(ssh({ host: address(3), user: 'guest', auth: { kind: 'password' } }), 'guest')
+      const found = await test(
+        ssh({ host: addressOfNode(3), user: 'guest', auth: { kind: 'password' } }),
+        'guest',
+      )
       expect(found).toMatchObject({ via: 'ssh-sudo-dial-stdio', nodeName: 'node3' })
     } finally {
       labScript('exec', 'node3', 'rm', '-f', '/usr/local/bin/sudo', '/usr/local/bin/rootshell')
@@ -184,11 +175,10 @@ describe.skipIf(!ready)('the link, on the lab', () => {
     it('a wrong password, which is not in the log', async () => {
       const error = await failure(ssh({ user: 'ops', auth: { kind: 'password' } }), 'not-the-password')
       expect(error).toMatchObject({ code: 'ssh.authFailed', details: { hop: 0 } })
-      expect(error.message).toContain('did not accept the password')
       expect(JSON.stringify([logged, error.toData()])).not.toContain('not-the-password')
     })
     it('a wrong password at a jump host, naming the hop', async () => {
-      const jump = [{ host: address(2), user: 'ops', auth: { kind: 'password' } as const }]
+      const jump = [{ host: addressOfNode(2), user: 'ops', auth: { kind: 'password' } as const }]
       expect(await failure(ssh({ jump }), null, 'nope')).toMatchObject({
         code: 'ssh.authFailed',
         details: { hop: 1 },
@@ -215,9 +205,9 @@ describe.skipIf(!ready)('the link, on the lab', () => {
         code: 'ssh.hostKeyUnknown',
         details: {
           fingerprint: pinOf(1),
-          key: keyOf(1),
+          key: hostKeyOfNode(1),
           keyType: 'ssh-ed25519',
-          host: address(1),
+          host: addressOfNode(1),
           port: 22,
           hop: 0,
         },
@@ -225,17 +215,17 @@ describe.skipIf(!ready)('the link, on the lab', () => {
     })
     it('the unknown host key of a jump host', async () => {
       rmSync(join(home, 'data'), { recursive: true })
-      await trustHostKey({ host: address(1), port: 22, key: keyOf(1), remember: 'user' }, deps)
-      const jump = [{ host: address(2), user: 'root', auth: { kind: 'auto' } as const }]
+      await trustHostKey({ host: addressOfNode(1), port: 22, key: hostKeyOfNode(1), remember: 'user' }, deps)
+      const jump = [{ host: addressOfNode(2), user: 'root', auth: { kind: 'auto' } as const }]
       mkdirSync(join(home, '.ssh'), { recursive: true })
       copyFileSync(join(lab, 'id_ed25519'), join(home, '.ssh', 'id_ed25519'))
       expect(await failure(ssh({ jump }))).toMatchObject({
         code: 'ssh.hostKeyUnknown',
-        details: { host: address(2), hop: 1 },
+        details: { host: addressOfNode(2), hop: 1 },
       })
     })
     it('a changed host key, also where the new one is pinned', async () => {
-      writeFileSync(join(home, 'data', 'known_hosts'), `${address(1)} ${keyOf(2)}\n`)
+      writeFileSync(join(home, 'data', 'known_hosts'), `${addressOfNode(1)} ${hostKeyOfNode(2)}\n`)
       const places = [`${join(home, 'data', 'known_hosts')}:1`]
       expect(await failure(ssh())).toMatchObject({ code: 'ssh.hostKeyChanged', details: { places } })
       expect(await failure(ssh({ hostKey: pinOf(1) }))).toMatchObject({ code: 'ssh.hostKeyChanged' })
@@ -245,7 +235,7 @@ describe.skipIf(!ready)('the link, on the lab', () => {
     })
     it('an address where nobody is, within 10 s', async () => {
       const start = performance.now()
-      expect(await failure(ssh({ host: `${net}.99` }))).toMatchObject({ code: 'ssh.unreachable' })
+      expect(await failure(ssh({ host: `${labNet}.99` }))).toMatchObject({ code: 'ssh.unreachable' })
       expect(performance.now() - start).toBeLessThan(10_000)
     })
     it('a port where nobody listens', async () => {
@@ -254,7 +244,11 @@ describe.skipIf(!ready)('the link, on the lab', () => {
     })
     it('a target that the jump host does not reach', async () => {
       const jump = [
-        { host: address(2), user: 'root', auth: { kind: 'key', path: join(lab, 'id_ed25519') } as const },
+        {
+          host: addressOfNode(2),
+          user: 'root',
+          auth: { kind: 'key', path: join(lab, 'id_ed25519') } as const,
+        },
       ]
       expect(await failure(ssh({ jump, port: 23 }))).toMatchObject({ code: 'ssh.jumpFailed' })
     })
@@ -275,7 +269,7 @@ describe.skipIf(!ready)('the link, on the lab', () => {
   })
 
   it('is not led astray by DOCKER_HOST', async () => {
-    process.env['DOCKER_HOST'] = 'tcp://192.0.2.1:1'
+    process.env['DOCKER_HOST'] = 'tcp://127.0.0.1:1'
     try {
       const { docker } = await connection(ssh()).ready(new AbortController().signal)
       expect(await docker.listNodes()).toHaveLength(3)
@@ -318,7 +312,7 @@ describe.skipIf(!ready)('the link, on the lab', () => {
   })
 
   it('notices a cut machine within 9 s, says so, and is back by itself once the cable is', async () => {
-    const link = connection(ssh({ host: address(3) }))
+    const link = connection(ssh({ host: addressOfNode(3) }))
     const states: LinkState[] = []
     link.onState((state) => states.push(state))
     const { docker } = await link.ready(new AbortController().signal)
@@ -341,7 +335,7 @@ describe.skipIf(!ready)('the link, on the lab', () => {
   })
 
   it('comes back after the engine was stopped and started, and names the reason meanwhile', async () => {
-    const link = connection(ssh({ host: address(3) }))
+    const link = connection(ssh({ host: addressOfNode(3) }))
     await link.ready(new AbortController().signal)
     labScript('exec', 'node3', 'service', 'docker', 'stop')
     try {

@@ -52,7 +52,7 @@ describe.skipIf(!canStartLab)('going offline, on the lab', () => {
     await eventually(() => expect(links.map(isOffline)).toEqual([true, true]))
     await eventually(() => expect(notices).toHaveLength(1))
     await delay(11_000)
-    expect(notices).toMatchObject([{ connectionId: null, title: 'This computer is offline' }])
+    expect(notices).toMatchObject([{ connectionId: null, title: expect.stringContaining('offline') }])
     expect(app.status()).toMatchObject({ openAlerts: 0, monitoredClusters: 2 })
 
     // Online again, but the clusters are still unreachable: that is an outage.

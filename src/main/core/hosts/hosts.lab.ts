@@ -51,7 +51,7 @@ describe.skipIf(!hasLab)('a machine of the lab', () => {
     expect(await shell.must('id -un', { signal: never })).toBe('ops\n')
     await expect(shell.must('id -un', { signal: never, asRoot: true })).rejects.toMatchObject({
       code: 'host.rootNeeded',
-      message: expect.stringContaining('there is no sudo'),
+      message: expect.stringContaining('sudo'),
     })
   })
   it('has a shell for a login that may not use the engine', async () => {

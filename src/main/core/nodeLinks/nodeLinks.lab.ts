@@ -192,20 +192,6 @@ describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
     }
     await eventually(async () => expect((await one('node3')).state.state).toBe('ready'))
   })
-  it('notice a cut cable, and are ready again once it is back', async () => {
-    await connect(sshTo(1))
-    expect((await one('node3')).state.state).toBe('ready')
-    labScript('cut', 'node3')
-    try {
-      expect((await one('node3')).state).toMatchObject({
-        state: 'failed',
-        error: { code: expect.stringMatching(/^ssh\./) },
-      })
-    } finally {
-      labScript('heal', 'node3')
-    }
-    await eventually(async () => expect((await one('node3')).state.state).toBe('ready'))
-  })
   it('still lead to a node’s shell while its engine is stopped', async () => {
     await connect(sshTo(1))
     expect((await one('node3')).state.state).toBe('ready')

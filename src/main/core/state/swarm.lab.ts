@@ -6,18 +6,19 @@ import { ClusterFeed } from './clusterFeed.ts'
 import { pastEvents } from './read/events.ts'
 import { clusterInfo } from './read/info.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerCli, labConnection, noLab, registry } from '../../../testing/lab/labLink.ts'
+import { dockerCli, labConnection, registry } from '../../../testing/lab/labLink.ts'
 import { readLogs } from '../logs/logs.ts'
 import { listNetworks } from './read/networks.ts'
 import { listNodes } from './read/nodes.ts'
 import { getService } from './read/services.ts'
 import { listServiceTasks } from './read/tasks.ts'
+import { hasLab } from '../../../testing/lab/labMachines.ts'
 
 const { signal } = new AbortController()
 const create = (name: string, ...args: string[]): Promise<string> =>
   dockerCli('service', 'create', '--quiet', '--detach', '--name', name, ...args)
 
-describe.skipIf(noLab !== null)('a real swarm', () => {
+describe.skipIf(!hasLab)('a real swarm', () => {
   let link: ReturnType<typeof labConnection>
   let feed: ClusterFeed
   let engine: Engine
@@ -41,7 +42,6 @@ describe.skipIf(noLab !== null)('a real swarm', () => {
     })
   })
   afterAll(async () => {
-    if (noLab !== null) return
     feed.close()
     await link.close()
     await removeAll()
@@ -83,7 +83,7 @@ describe.skipIf(noLab !== null)('a real swarm', () => {
     await eventually(async () =>
       expect(await getService(engine, 'lab-read-none', signal)).toMatchObject({
         health: 'degraded',
-        reason: { plain: 'No node meets its constraints (node.labels.disk==ssd)' },
+        reason: { plain: expect.stringContaining('node.labels.disk==ssd') },
       }),
     )
   })

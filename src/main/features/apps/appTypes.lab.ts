@@ -1,13 +1,14 @@
-// An app of each type, from its repository to every node: its packages are installed by the language's own tools, and each node is asked.
+// Builds an app of each type with the language's own tools, and requests its page.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { noBase } from '../../../../e2e/lab/freshLab.ts'
 import { hasLab, labInput, labScript } from '../../../testing/lab/labMachines.ts'
 import { imagesUsed } from '../images/dockerfile.ts'
 import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
 
 const patience = 1_200_000
 
@@ -399,13 +400,12 @@ words = { path = "../words" }
 
 describe.skipIf(!hasLab || noBase('bare') !== null)('an app on the lab', () => {
   let lab: LabApp
-  let nodes: readonly number[]
   beforeAll(async () => {
     labScript('uplink', 'on')
-    nodes = dockerOn(1, 'node', 'ls', '-q')
-      .split('\n')
-      .map((_, index) => index + 1)
-    lab = await labApp(nodes)
+    // These images are large, and apps.lab.ts covers their delivery to other nodes.
+    for (const node of [2, 3]) dockerOn(node, 'swarm', 'leave')
+    dockerOn(1, 'node', 'rm', '--force', 'node2', 'node3')
+    lab = await labApp([1])
     makeBases()
   }, patience)
   afterAll(async () => {
@@ -414,7 +414,7 @@ describe.skipIf(!hasLab || noBase('bare') !== null)('an app on the lab', () => {
   })
 
   it.for(Object.entries(types))(
-    'of type %s is built and answers on every node',
+    'of type %s is built and answers',
     { timeout: patience },
     async ([name, { files, says, env = {}, path = '', lost, toolchain, next }], { skip }) => {
       if (toolchain !== undefined) {
@@ -427,29 +427,17 @@ describe.skipIf(!hasLab || noBase('bare') !== null)('an app on the lab', () => {
       const source = { url: repository.folder, ref: '', path }
       const deploy = async (changed: Sample['files'], answer: string) => {
         repository.commit(answer, changed)
-        const { data } = (await lab.app.handlers.apps.look(source, lab.context)).plan
-        const wish = await repository.wish({
-          env,
-          source,
-          ...(data === undefined && { replicas: nodes.length }),
-        })
+        const wish = await repository.wish({ env, source, replicas: 1 })
         expect(wish.type).toBe(name.split(' ')[0])
         for (const image of imagesUsed(wish.dockerfile, {})) makeImage(image)
         const done = await lab.ended(wish, patience)
         expect(done.state, told(done)).toBe('converged')
-        await vi.waitFor(
-          () => {
-            const running = nodes.filter((node) => taskOn(node, app) !== '')
-            expect(running).toHaveLength(data === undefined ? nodes.length : 1)
-            for (const node of running) expect(answerOn(node, app, wish.port)).toContain(answer)
-          },
-          { timeout: 60_000, interval: 1000 },
-        )
+        await eventually(() => expect(request(app, wish.port)).toContain(answer))
         return { port: wish.port, log: done.log.map(({ text }) => text).join('\n') }
       }
       const { port, log } = await deploy(files, says)
       if (lost !== undefined)
-        for (const path of ['nowhere', '.env']) expect(answerOn(1, app, port, path)).toBe(`${lost}404`)
+        for (const path of ['nowhere', '.env']) expect(request(app, port, path)).toBe(`${lost}404`)
       if (next !== undefined) {
         expect(log).toMatch(next.spares)
         expect((await deploy(next.files, next.says)).log).not.toMatch(next.spares)
@@ -459,15 +447,12 @@ describe.skipIf(!hasLab || noBase('bare') !== null)('an app on the lab', () => {
   )
 })
 
-const taskOn = (node: number, app: string): string =>
-  dockerOn(node, 'ps', '-q', '--filter', `label=com.docker.swarm.service.name=${app}`)
-
-/** What the app on a node answers there. */
-function answerOn(node: number, app: string, port: number, path = ''): string {
-  const pid = dockerOn(node, 'inspect', '-f', '{{.State.Pid}}', taskOn(node, app))
+function request(app: string, port: number, path = ''): string {
+  const container = dockerOn(1, 'ps', '-q', '--filter', `label=com.docker.swarm.service.name=${app}`)
+  const pid = dockerOn(1, 'inspect', '-f', '{{.State.Pid}}', container)
   const status = path === '' ? [] : ['-w', '%{http_code}']
   const ask = ['curl', '-sm', '5', ...status, `http://127.0.0.1:${port}/${path}`]
-  return labScript('exec', `node${node}`, 'nsenter', '-t', pid, '-n', ...ask)
+  return labScript('exec', 'node1', 'nsenter', '-t', pid, '-n', ...ask)
 }
 
 /** Makes an image on node1 of files of this machine. */

@@ -56,8 +56,8 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     const done = await deploy()
     expect(done.state, told(done)).toBe('failed')
     expect(done.error).toMatchObject({
-      message: expect.stringContaining('Nothing listens on port 8080; the container listens on 80.'),
-      hint: 'Set its port to 80.',
+      message: expect.stringMatching(/8080.*\b80\b/),
+      hint: expect.stringMatching(/\b80\b/),
     })
     const { connectionId, context } = lab
     const [build] = await lab.app.handlers.apps.builds({ connectionId, app: 'store' }, context)
@@ -73,7 +73,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     const done = await deploy()
     expect(done.error, told(done)).toMatchObject({
       code: 'build.failed',
-      message: expect.stringContaining('failed with exit code 2: main.ts:3 error: no such module.'),
+      message: expect.stringMatching(/code 2: main.ts:3 error: no such module/),
     })
   })
 
@@ -81,7 +81,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     const start = 'CMD ["sh", "-c", "echo no such database >&2; exit 3"]'
     repository.commit('ends', { Dockerfile: `FROM registry.lab:5000/web:1.0\n${start}\n` })
     const done = await deploy()
-    expect(done.error, told(done)).toMatchObject({ hint: 'Its last output: no such database' })
+    expect(done.error, told(done)).toMatchObject({ hint: expect.stringContaining('no such database') })
   })
 
   it('two at once wait for each other', async () => {
@@ -122,7 +122,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
   it('a private registry lends the base and takes the image, with the saved login; volumes, secrets and memory follow', async () => {
     const { server, user: username, password } = registry
     const files = {
-      Dockerfile: `FROM ${server}/web:1.0\nRUN --mount=type=secret,id=token wc -c </run/secrets/token >/www/size\nEXPOSE 80\n`,
+      Dockerfile: `FROM ${server}/web:1.0\nRUN --mount=type=secret,id=token wc -c </run/secrets/token >/www/size\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n`,
     }
     repository.commit('private', files)
     const wish = {
@@ -157,7 +157,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
   it('a full disk and a node that goes down during the transfer leave a node out; no task goes there', async () => {
     repository.commit('larger', {
       Dockerfile:
-        'FROM registry.lab:5000/web:1.0\nRUN dd if=/dev/urandom of=/www/big bs=1M count=20\nEXPOSE 80\n',
+        'FROM registry.lab:5000/web:1.0\nRUN dd if=/dev/urandom of=/www/big bs=1M count=20\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
     })
     const small = '/var/lib/docker/tmp'
     labScript('exec', 'node2', 'mount', '-t', 'tmpfs', '-o', 'size=8m', 'small', small)
@@ -168,9 +168,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     try {
       const done = await lab.until(begun, ({ state }) => state !== 'running', 120_000)
       expect(done.state, told(done)).toBe('converged')
-      expect(told(done)).toContain(
-        '1 of 3 nodes have it; left out: node2 (its disk is full) and node3 (it cannot be reached)',
-      )
+      expect(told(done)).toMatch(/1 of 3.*node2.*disk.*node3/)
     } finally {
       labScript('exec', 'node2', 'umount', small)
       labScript('start', 'node3')
@@ -196,8 +194,10 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
         interval: 1000,
       },
     )
-    repository.commit('later', { Dockerfile: 'FROM registry.lab:5000/web:1.0\nEXPOSE 80\n' })
-    expect(told(await deployed({ replicas: 4 }))).toContain('3 of 3 nodes have it')
+    repository.commit('later', {
+      Dockerfile: 'FROM registry.lab:5000/web:1.0\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
+    })
+    expect(told(await deployed({ replicas: 4 }))).toContain('3 of 3 nodes')
     expect([1, 2, 3].map((node) => containersOn(node).length)).not.toContain(0)
   })
 

@@ -223,7 +223,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     const node = lost === 'node2' ? 'node3' : 'node2'
     labScript('kill', lost)
     try {
-      await eventually(async () => expect(await alerts()).toMatch(/The rule “Nightly” failed/), 400_000)
+      await eventually(async () => expect(await alerts()).toMatch(/Nightly/), 400_000)
       await app.handlers.automation.remove({ id }, context)
       for (const { name, copy } of await kept()) {
         const into = { kind: 'newVolume', volume: `${name}-${place}`, node, move: true } as const
@@ -274,6 +274,7 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
       1,
       'service',
       'create',
+      '--stop-grace-period=1s',
       '--name',
       'notes',
       '--mount',

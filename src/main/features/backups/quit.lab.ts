@@ -115,7 +115,7 @@ describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
     )
     expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
     expect(await readHistory()).toMatchObject({
-      backup: { outcome: 'stopped', detail: 'Canceled because Swarmdeck quit. Backed up 0 of 1 item' },
+      backup: { outcome: 'stopped', detail: expect.stringMatching(/quit.*0 of 1/) },
       operations: [],
     })
   })

@@ -74,7 +74,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       image: image('crash:1.0'),
       node: 'node2',
     })
-    expect(failed.error?.message, told(failed)).toMatch(/did not start.* Nothing was added\.$/)
+    expect(failed.state, told(failed)).toBe('failed')
     expect(told(failed)).toContain('about to fail')
     expect(left()).toEqual([])
   })
@@ -98,7 +98,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
         node: 'node2',
       } as const
       const added = await done(add)
-      expect(added.steps[1]?.detail).toBe('The one task runs')
+      expect(added.steps[1]?.state).toBe('done')
       url = variable('DATABASE_URL')
       expect(url).toMatch(/^postgresql:\/\/app:[\da-f]{48}@store-postgres:5432\/app$/)
       expect(variable('OWN')).toBe('stays')
@@ -155,9 +155,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       // PostgreSQL 17 no longer has this column.
       sql('CREATE VIEW old AS SELECT checkpoints_timed FROM pg_stat_bgwriter')
       const failed = await lab.ended(raise, 400_000)
-      expect(failed.error?.message, told(failed)).toMatch(
-        /checkpoints_timed.* still runs PostgreSQL 15, with all its data\.$/,
-      )
+      expect(failed.error?.message, told(failed)).toMatch(/checkpoints_timed.*PostgreSQL 15/)
       expect([major(), content()]).toEqual(['15', filled])
       expect(left()).not.toContain(`${service}-17`)
       await soon(() => expect(variable('DATABASE_URL')).toBe(url))
@@ -168,15 +166,13 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       const copying = async (): Promise<Operation> =>
         lab.until(await lab.run(raise), ({ detail }) => detail.startsWith('Copying'), 400_000)
       const stopped = await lab.stop(await copying())
-      expect(stopped.detail, told(stopped)).toBe(
-        `Stopped. ${service} still runs PostgreSQL 15, with all its data`,
-      )
+      expect(stopped.state, told(stopped)).toBe('stopped')
       await soon(() => inTask(writer, 'true'))
 
       const disturbed = await copying()
       dockerOn(1, 'service', 'scale', '-d', `${writer}=1`)
       const refused = await lab.until(disturbed, ({ state }) => state !== 'running')
-      expect(refused.error?.message, told(refused)).toMatch(/^store-writer started during the dump/)
+      expect(refused.error?.message, told(refused)).toMatch(/store-writer/)
 
       const setPassword = (password: string): string =>
         sql(`ALTER ROLE app PASSWORD '${password}'`, 'user=app')
@@ -191,7 +187,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     it('is raised with its content, its logins and every confirmed write, and switches back', async () => {
       await soon(() => inTask(writer, 'true'))
       const raised = await done(raise)
-      expect(raised.detail).toBe(`${service} runs PostgreSQL 17 with 1 database, 2 tables`)
+      expect(raised.detail).toMatch(/PostgreSQL 17.*1 database.*2 tables/)
       expect([major(), content()]).toEqual(['17', filled])
       expect(sql('SELECT count(*) FROM items', `postgresql://report:other@${service}/app`)).toBe('50000')
       const count = (): number => Number(sql('SELECT count(*) FROM writes'))

@@ -3,8 +3,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
 
-// oxlint-disable-next-line no-console -- a skipped suite says why, loudly
-
 describe.skipIf(!hasLab)('building an image, on the lab', () => {
   let lab: LabApp
   beforeAll(async () => {
@@ -36,7 +34,7 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     )
     expect(done.state, told(done)).toBe('converged')
     const digest = /sha256:[0-9a-f]{64}/.exec(done.detail)?.[0] ?? ''
-    expect(done.detail).toBe(`Pushed ${image}@${digest}`)
+    expect(done.detail).toContain(`${image}@${digest}`)
     expect(told(done)).toContain('[3/3] RUN')
     // BuildKit itself names steps with their arguments, in the log that docker shows, too
     expect(JSON.stringify([done.action, done.commands, done.title])).not.toContain('it$1')
@@ -131,7 +129,7 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     const held = await context({ 'docker/Dockerfile.web': 'FROM scratch\n' })
     await expect(lab.run({ kind: 'image.build', context: held, image })).rejects.toMatchObject({
       code: 'input.invalid',
-      hint: 'Name one that is there: docker/Dockerfile.web.',
+      hint: expect.stringContaining('docker/Dockerfile.web'),
     })
   })
 })

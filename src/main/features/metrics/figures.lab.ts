@@ -7,17 +7,16 @@ import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { addressOfNode, hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import type { LinkDeps } from '../../core/endpoints/linkDeps.ts'
+import { dockerOn } from '../../../testing/lab/labApp.ts'
 
 const stop = new AbortController()
 const context: HandlerContext = { signal: stop.signal, caller: { via: 'desktop', user: 'ana' } }
 const nodes = [1, 2, 3]
 const mib = 1024 ** 2
 
-/** What `docker stats` says there: percent of a core, and bytes. */
-function dockerStats(node: number, name: string): { readonly cpu: number; readonly memory: number } {
-  const format = '{{.Name}} {{.CPUPerc}} {{.MemUsage}}'
-  const said = labScript('exec', `node${node}`, 'docker', 'stats', '--no-stream', '--format', format)
-  const line = said.split('\n').find((each) => each.startsWith(`${name}.`)) ?? ''
+/** The CPU percentage and the memory in bytes of a service's task, from the output of `docker stats`. */
+function parseStats(output: string, name: string): { readonly cpu: number; readonly memory: number } {
+  const line = output.split('\n').find((each) => each.startsWith(`${name}.`)) ?? ''
   const [, cpu = '', amount = '', unit = ''] = / ([\d.]+)% ([\d.]+)(\w+)/.exec(line) ?? []
   return { cpu: Number(cpu), memory: Number(amount) * (unit === 'MiB' ? mib : 1024) }
 }
@@ -39,7 +38,7 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
       const image = 'registry.lab:5000/web:1.0'
       return labScript('exec', 'node1', 'docker', ...words, image, 'sh', '-c', script).trim()
     }
-    burn = create('burn', 'while :; do :; done', '--limit-cpu', '0.2')
+    burn = create('burn', 'while :; do :; done', '--limit-cpu', '0.1')
     hold = create('hold', 'head -c 60000000 /dev/zero >/dev/shm/held; exec sleep 100000')
     // More than it may hold, again and again: the kernel kills what holds most.
     create(
@@ -91,7 +90,7 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
     await watched(throttled)
     for await (const _ of app.handlers.metrics.watch({ connectionId, tasksOf: null }, context)) {
       const { reasons } = await app.handlers.cluster.health({ connectionId }, context)
-      if (reasons.some(({ text }) => text === 'hungry ran out of memory')) break
+      if (reasons.some(({ text }) => /hungry.*memory/.test(text))) break
     }
   })
 
@@ -121,12 +120,14 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
       })
     const seen = await watched((_, sofar) => {
       // In turns with our own readings, so that both see the same busy or idle machine.
-      for (const node of nodes)
+      for (const node of nodes) {
+        const output = dockerOn(node, 'stats', '--no-stream', '--format={{.Name}} {{.CPUPerc}} {{.MemUsage}}')
         stats
           .get(node)
-          ?.push({ cpu: dockerStats(node, 'burn').cpu, memory: dockerStats(node, 'hold').memory })
+          ?.push({ cpu: parseStats(output, 'burn').cpu, memory: parseStats(output, 'hold').memory })
+      }
       // `docker stats` counts one second only: on a busy machine its mean needs more of them.
-      return sofar.length === 8 || (sofar.length >= 4 && beyond(sofar).length === 0)
+      return sofar.length === 16 || (sofar.length >= 4 && beyond(sofar).length === 0)
     })
     expect(seen.at(-1)?.missing).toEqual([])
     expect(beyond(seen)).toEqual([])

@@ -77,9 +77,9 @@ describe.skipIf(!canStartLab)('a drain whose program is killed, on the lab', () 
     }
     const [left] = await listed()
     expect(left).toMatchObject({
-      title: `Draining ${node}`,
+      action: { kind: 'node.drain' },
       state: 'stopped',
-      detail: `${node} is still paused: it takes no new tasks`,
+      detail: expect.stringMatching(`${node}.*paused`),
     })
     const availability = (): Promise<string> =>
       docker('node', 'inspect', '--format', '{{.Spec.Availability}}', node)

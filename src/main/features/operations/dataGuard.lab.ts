@@ -3,7 +3,7 @@ import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
-import { tryOn } from '../../../testing/lab/labMachines.ts'
+import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
 import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -12,7 +12,7 @@ const image = 'registry.lab:5000/web:1.0'
 const DATA = { tags: ['data'] }
 const atRisk = { code: 'data.atRisk' }
 
-describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)('a service with a local volume', () => {
+describe.skipIf(!hasLab)('a service with a local volume', () => {
   let lab: LabApp
   const services: string[] = []
 

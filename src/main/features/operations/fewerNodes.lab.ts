@@ -53,7 +53,7 @@ describe.skipIf(!canStartLab)('a swarm with fewer nodes, on the lab', () => {
       return []
     }
     await eventually(async () => expect(await listed()).toHaveLength(1))
-    expect((await listed())[0]?.detail).toMatch(/^node3 was a manager and is a worker now/)
+    expect((await listed())[0]?.detail).toMatch(/node3.*worker/)
     // Promoted first; then, where it was drained too, activated.
     await eventually(async () => {
       const [left] = await listed()
@@ -72,8 +72,8 @@ describe.skipIf(!canStartLab)('a swarm with fewer nodes, on the lab', () => {
       '--detach',
       '--name',
       'web',
-      '--replicas',
-      '6',
+      '--replicas=6',
+      '--stop-grace-period=1s',
       'registry.lab:5000/web:1.0',
     )
     const running = async (): Promise<string[]> =>

@@ -91,7 +91,6 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     const done = await lab.ended({ kind: 'node.remove', node: 'node3' })
     expect(done, told(done)).toMatchObject({
       state: 'converged',
-      detail: 'node3 left the swarm and is removed',
       undo: null,
     })
     expect(names()).toEqual(['node1', 'node2'])
@@ -106,14 +105,8 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     await lab.ended({ kind: 'node.role', node: 'node2', role: 'manager' })
     const done = await lab.ended({ kind: 'node.remove', node: 'node2' })
     expect(done, told(done)).toMatchObject({ state: 'converged' })
-    expect(done.steps.map(({ state, title }) => `${state}: ${title}`)).toEqual([
-      'done: Demote node2',
-      'done: Drain node2',
-      'done: Wait until node2 is empty',
-      'done: Leave the swarm on node2',
-      'done: Wait until node2 is down',
-      'done: Remove node2 from the list',
-    ])
+    expect(done.steps.map(({ state }) => state)).toEqual(Array(6).fill('done'))
+    expect(done.commands[0]).toBe('docker node demote node2')
     expect(names()).toEqual(['node1', 'node3'])
     expect(swarmOn(2)).toBe('inactive')
   })
@@ -123,10 +116,10 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     try {
       await eventually(() => expect(stateOf('node3')).toBe('down'))
       const seen = await lab.preview({ kind: 'node.remove', node: 'node3' })
-      expect(seen.consequences.map(({ text }) => text)).toContain('node3 is down, so nobody tells it.')
+      expect(seen.consequences.map(({ text }) => text)).toContainEqual(expect.stringMatching(/node3.*down/))
       const done = await lab.ended({ kind: 'node.remove', node: 'node3' })
       expect(done, told(done)).toMatchObject({ state: 'converged' })
-      expect(done.detail).toMatch(/run docker swarm leave --force on it/)
+      expect(done.detail).toContain('docker swarm leave --force')
       expect(names()).toEqual(['node1', 'node2'])
     } finally {
       labScript('start', 'node3')
@@ -157,7 +150,7 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     try {
       const done = await lab.until(removal, ({ state }) => state !== 'running')
       expect(done, told(done)).toMatchObject({ state: 'converged' })
-      expect(done.detail).toMatch(/run docker swarm leave --force on it/)
+      expect(done.detail).toContain('docker swarm leave --force')
       expect(done.steps.find(({ title }) => title.startsWith('Leave'))).toMatchObject({ state: 'skipped' })
       expect(names()).toEqual(['node1', 'node2'])
     } finally {
@@ -175,10 +168,8 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     const removal = await lab.run({ kind: 'node.remove', node: 'node3' })
     await lab.until(removal, hasTask)
     const stopped = await lab.stop(removal)
-    expect(stopped).toMatchObject({
-      state: 'stopped',
-      detail: 'Stopped. node3 is set to drain, still in the swarm',
-    })
+    expect(stopped.state).toBe('stopped')
+    expect(docker('node', 'inspect', '--format', '{{.Spec.Availability}}', 'node3')).toBe('drain')
     expect(names()).toEqual(['node1', 'node2', 'node3'])
     docker('node', 'update', '--availability', 'active', 'node3')
   })

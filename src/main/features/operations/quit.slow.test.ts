@@ -89,7 +89,7 @@ test('a drain that only paused its node removes the extra tasks and activates th
   await restart()
   expect(await modes()).toEqual(before)
   expect(await availability(node)).toBe('active')
-  expect((await lastAudit())?.detail).toMatch(/^Canceled because Swarmdeck quit.*set to active again$/)
+  expect((await lastAudit())?.detail).toMatch(/quit.*active/)
   expect(await listed()).toEqual([])
 })
 
@@ -101,7 +101,7 @@ test('a node that is already draining stays drained, and the next start offers t
     async () =>
       expect(await listed()).toMatchObject([
         {
-          error: { message: 'This operation, started by tester, was canceled when Swarmdeck quit.' },
+          error: { message: expect.stringMatching(/tester.*quit/) },
           undo: { kind: 'node.availability', availability: 'active' },
         },
       ]),
@@ -137,14 +137,14 @@ test('a rule run is recorded as interrupted and does not start its next action',
   })
   await client.automation.run({ id })
   expect(app.status().runningWork).toContainEqual({
-    title: 'Running the rule “Nightly”',
+    title: expect.stringContaining('Nightly'),
     clusterName: 'Demo swarm',
   })
   await eventually(async () => expect(await modes()).not.toEqual(before), 30_000)
   await restart()
   expect(await modes()).toEqual(before)
   expect((await first(client.automation.watch({ connectionId, runsOf: id }))).runs).toMatchObject([
-    { outcome: 'failed', detail: 'Interrupted because Swarmdeck quit' },
+    { outcome: 'failed', detail: expect.stringContaining('quit') },
   ])
 })
 

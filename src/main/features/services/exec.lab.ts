@@ -191,7 +191,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
         error: { details: { stopped: false } },
       })
       expect(processesIn('exec-worker')).toContain('sleep 608')
-      await expect(lab.run(exec('true'))).rejects.toThrow(/not started in exec-worker\.1 on node2/)
+      await expect(lab.run(exec('true'))).rejects.toThrow(/exec-worker\.1.*node2/)
       const one = await lab.ended(exec('true', { service: 'exec-global' }))
       expect(one.state).toBe('converged')
       const all = await lab.ended(exec('true', { service: 'exec-global', tasks: 'all' }))

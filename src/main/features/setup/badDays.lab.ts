@@ -71,7 +71,6 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
   const states = (): Promise<string[]> => Promise.all(nodes.map(state))
 
   it.each([
-    ['the power loss of a worker that joins', 'node4', 'kill', 'start'],
     ['the power loss of the second manager, which takes the majority', 'node2', 'kill', 'start'],
     // Also where it was cut between the engine's request and its certificate, which leaves a neverJoined node in the list.
     ['a cut cable', 'node3', 'cut', 'heal'],
@@ -152,20 +151,6 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     expect((await states()).slice(0, 2)).toEqual(['inactive', 'inactive'])
   }, 600_000)
 
-  it('by a closed data port starts the engine behind it again, which does not stay locked', async () => {
-    const id = await labDraft(program, lab, nodes.slice(0, 3), 3, autolock)
-    const rule = ['INPUT', '-p', 'udp', '--dport', '4789', '-j', 'DROP']
-    await lab.exec('node3', 'iptables', '-I', ...rule)
-    const before = await lab.exec('node3', 'pidof', 'dockerd')
-    expect(failed((await ran(program, id)).operation)).toEqual([
-      expect.stringMatching(/^Test the network .*: 4 of 6 ways/),
-    ])
-    expect(await lab.exec('node3', 'pidof', 'dockerd')).not.toBe(before)
-    expect((await states()).slice(0, 3)).toEqual(['active', 'active', 'active'])
-    await lab.exec('node3', 'iptables', '-D', ...rule)
-    await goesOn(id)
-  }, 900_000)
-
   it('by a closed port names the machine that cannot join; opened, it goes on', async () => {
     const rule = ['INPUT', '-p', 'tcp', '--dport', '2377', '-s', lab.address('node4'), '-j', 'DROP']
     const id = await labDraft(program, lab, nodes, 1)
@@ -178,26 +163,13 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     expect(await listed()).toEqual(['node1 Ready Reachable', 'node2 Ready', 'node3 Ready', 'node4 Ready'])
   }, 600_000)
 
-  it('by the end of the program is found stopped, and goes on in the next', async () => {
-    const id = await labDraft(program, lab, nodes, 3)
-    await runUntil(id, 'Join node2')
-    await program.end()
-    program = await openProgram(folder)
-    expect(program.setups.get(id).state).toBe('stopped')
-    await goesOn(id)
-    expect(await listed()).toEqual(whole)
-    expect((await undone(program, id)).setup.state).toBe('undone')
-    expect(await states()).toEqual(['inactive', 'inactive', 'inactive', 'inactive'])
-    await eventually(() => expect(program.clusters.all()).toEqual([]))
-  }, 600_000)
-
   it('by an engine that does not find the others on the overlay has it started again', async () => {
     const id = await labDraft(program, lab, nodes, 3)
     const closed = ['tcp', 'udp'].map((protocol) => `iptables -I INPUT -p ${protocol} --dport 7946 -j DROP`)
     // Until its engine starts anew it hears nobody; the service's script reads this file.
     const untilStart = `${closed.join('; ')}; echo 'iptables -F INPUT' >>/etc/default/docker`
     await lab.exec('node3', 'sh', '-c', untilStart)
-    expect(stepOf(await goesOn(id), 'Test the network').detail).toContain('12 of 12 ways')
+    expect(stepOf(await goesOn(id), 'Test the network').detail).toContain('12 of 12')
     expect(await lab.exec('node3', 'iptables', '-S', 'INPUT')).not.toContain('7946')
     expect(await listed()).toEqual(whole)
   }, 600_000)

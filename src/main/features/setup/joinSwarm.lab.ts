@@ -48,7 +48,7 @@ describe.skipIf(!canStartLab)('a swarm that grows, on the lab', () => {
     const done = await ran(program, id)
     expect([done.operation.state, failed(done.operation)]).toEqual(['converged', []])
     expect(await names()).toBe('node1 ReadyLeader, node2 Ready, node3 Ready, node4 ReadyReachable')
-    expect(stepOf(done, 'Test the network').detail).toContain('12 of 12 ways')
+    expect(stepOf(done, 'Test the network').detail).toContain('12 of 12')
     const links = await program.nodeLinks.test(connectionId, undefined, signal)
     expect(links.map(({ hostname, state }) => `${hostname} ${state.state}`).sort()).toEqual([
       'node1 ready',

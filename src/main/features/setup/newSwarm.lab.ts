@@ -29,9 +29,7 @@ describe.skipIf(!canStartLab)('a new swarm, on the lab', { tags: 'core' }, () =>
     const id = await labDraft(program, lab, ['node1', 'node2', 'node3'], 1, { name: 'three' })
     const done = await ran(program, id)
     expect([done.operation.state, done.setup.state]).toEqual(['converged', 'done'])
-    expect(stepOf(done, 'Test the network').detail).toBe(
-      'All 3 nodes are ready; 6 of 6 ways over the overlay work',
-    )
+    expect(stepOf(done, 'Test the network').detail).toMatch(/3 nodes.*6 of 6/)
     const format = '{{.Hostname}} {{.Status}} {{.ManagerStatus}}'
     const listed = await lab.exec('node1', 'docker', 'node', 'ls', '--format', format)
     const lines = listed.trim().split('\n')

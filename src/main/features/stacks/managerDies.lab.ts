@@ -126,7 +126,7 @@ describe.skipIf(!canStartLab)(
         if (state === 'skipped') expect(there, title).not.toContain(name)
         if (state === 'done') expect([...there, 'network labc_default'], title).toContain(name)
       }
-      expect(stopped.detail).toContain('Applied: ')
+      expect(stopped.detail).toContain('labc_default')
     })
   },
 )

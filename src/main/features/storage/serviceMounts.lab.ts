@@ -17,7 +17,7 @@ describe.skipIf(!hasLab)('mounts of a service, on the lab', () => {
   let lab: LabApp
   beforeAll(async () => {
     lab = await labApp()
-    const where = ['--constraint', 'node.hostname==node2', '--update-monitor', '1s']
+    const where = ['--constraint', 'node.hostname==node2', '--update-monitor=1s', '--stop-grace-period=1s']
     dockerOn(1, 'service', 'create', '--name', 'app', ...where, 'registry.lab:5000/web:1.0')
   })
   afterAll(async () => {

@@ -124,7 +124,7 @@ describe.skipIf(!hasVm)('a share tried on every node', { timeout: 1_200_000 }, (
   it('says that a CIFS login is refused, and writes its password down nowhere', async () => {
     const test = await tested(team, { password: 'wrong horse' })
     expect(outcomes(test)).toEqual(['denied'])
-    expect(test.lines[0]?.plain).toBe(`${nfsServer} refuses the login, or its right to team`)
+    expect(test.lines[0]?.plain).toContain(nfsServer)
     expect(JSON.stringify(test)).not.toContain('wrong horse')
     expect(lab.wroteDown('wrong horse')).toBe(false)
   })

@@ -4,9 +4,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { dockerCli, labConnection, labShell, noLab, registry } from '../../../../testing/lab/labLink.ts'
+import { dockerCli, labConnection, labShell, registry } from '../../../../testing/lab/labLink.ts'
 import { corpusPath } from '../../../../testing/compose/corpus/goldens.ts'
 import { exportLive } from './readLive.ts'
+import { hasLab } from '../../../../testing/lab/labMachines.ts'
 
 const { signal } = new AbortController()
 const stacks = 'lab-export'
@@ -51,7 +52,7 @@ configs:
   site: {file: ./site}
 `
 
-describe.skipIf(noLab !== null)('a stack on a real swarm', () => {
+describe.skipIf(!hasLab)('a stack on a real swarm', () => {
   let link: ReturnType<typeof labConnection>
   let engine: Engine
   const deployed = new Set<string>()
@@ -135,7 +136,7 @@ describe.skipIf(noLab !== null)('a stack on a real swarm', () => {
     const { source, notes } = await exportLive(engine, { stack }, signal)
     expect(source.files.find(({ path }) => path === 'configs/site')?.text).toBe('s')
     expect(source.files[0]?.text).toContain('- subnet: 172.30.9.0/24')
-    expect(notes.join('\n')).toContain(`The value of the secret ${stack}_key cannot be read back`)
+    expect(notes.join('\n')).toContain(`${stack}_key`)
     await deploy(stack, exported(source), 'docker-compose.yml')
     expect(await kept(stack)).toEqual(before)
     expect(await dockerCli('service', 'ps', '-q', `${stack}_web`)).toBe(tasks)

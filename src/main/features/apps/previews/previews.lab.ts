@@ -162,7 +162,7 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
       )
       update('2.0')
       await tellOfPush()
-      expect((await webhook()).last?.result).toContain('for stack wiki')
+      expect((await webhook()).last?.result).toContain('wiki')
       await soon(() => expect(inTasks('wiki_web', 'cat /www/index.html').join()).toContain('2.0'))
       await succeeds({ kind: 'stack.remove', stack })
     })

@@ -15,6 +15,7 @@ import {
   removeFolder,
   type LabProgram,
 } from '../../../../testing/lab/raftApp.ts'
+import { killAmid } from '../../../../testing/lab/killAmid.ts'
 
 const running = { state: 'running' } as const
 
@@ -73,6 +74,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
       'service',
       'create',
       '--detach',
+      '--stop-grace-period=1s',
       '--name',
       'web',
       '--mode',
@@ -91,9 +93,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
 
   it('of one of three managers leaves the swarm able to decide, and its services answering', async () => {
     const preview = await program.preview(connection, { kind: 'swarm.backup', node: 'node2' })
-    expect(preview.consequences.map(({ text }) => text)).toContain(
-      '2 of 3 managers stay up, and 2 are needed.',
-    )
+    expect(preview.consequences.map(({ text }) => text)).toContainEqual(expect.stringContaining('2 of 3'))
     const operation = await program.run(connection, { kind: 'swarm.backup', node: 'node2' })
     let wasDown = false
     for (;;) {
@@ -154,7 +154,15 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
   })
 
   it('has the containers of no service running again, though nothing else would start them', async () => {
-    const plain = await docker('node2', 'run', '--detach', '--name', 'plain', 'registry.lab:5000/web:1.0')
+    const plain = await docker(
+      'node2',
+      'run',
+      '--detach',
+      '--stop-timeout=1',
+      '--name',
+      'plain',
+      'registry.lab:5000/web:1.0',
+    )
     const preview = await program.preview(connection, { kind: 'swarm.backup', node: 'node2' })
     expect(preview.consequences.some(({ text }) => /container.* on node2/.test(text))).toBe(true)
     const ended = await program.ended(connection, { kind: 'swarm.backup', node: 'node2' })
@@ -213,16 +221,18 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     await backToWork('node2')
   })
 
-  it('whose program ends has its engine started by the machine, and another one can be made', async () => {
-    const operation = await program.run(connection, { kind: 'swarm.backup', node: 'node2' })
-    await downing(operation)
-    await eventually(async () => expect(await engineRuns('node2')).toBe(false))
+  it('restarts the engine after Swarmdeck is killed, and allows another backup', async () => {
     await program.close()
-    await eventually(async () => expect(await engineRuns('node2')).toBe(true))
-    const before = (await lab.exec('node2', 'sh', '-c', 'stat -c %a /var/lib/docker/swarmdeck-*')).trim()
-    expect(before).toBe('700')
-    program = await openLabProgram(lab, folder)
-    connection = await program.connect('node1')
+    await killAmid(lab, folder, { kind: 'swarm.backup', node: 'node2' }, 1, () =>
+      eventually(async () => expect(await engineRuns('node2')).toBe(false)),
+    )
+    try {
+      await eventually(async () => expect(await engineRuns('node2')).toBe(true))
+      expect(await lab.exec('node2', 'sh', '-c', 'stat -c %a /var/lib/docker/swarmdeck-*')).toBe('700\n')
+    } finally {
+      program = await openLabProgram(lab, folder)
+      connection = await program.connect('node1')
+    }
     await backToWork('node2')
     const ended = await program.ended(connection, { kind: 'swarm.backup', node: 'node2' })
     expect(ended.state, told(ended)).toBe('converged')

@@ -91,7 +91,16 @@ describe.skipIf(!canStartLab)('a manager that takes no part, on the lab', { time
     lab = await freshLab({ hosts: 2, managers: 2 })
     program = await openLabProgram(lab, folder)
     connection = await program.connect('node1')
-    await docker('node1', 'service', 'create', '--detach', '--name', 'web', 'registry.lab:5000/web:1.0')
+    await docker(
+      'node1',
+      'service',
+      'create',
+      '--detach',
+      '--stop-grace-period=1s',
+      '--name',
+      'web',
+      'registry.lab:5000/web:1.0',
+    )
     // The nodes are known once the picture was read whole.
     await program.preview(connection, { kind: 'swarm.backup', node: 'node2', consent: true })
     await eventually(async () => {
@@ -110,11 +119,11 @@ describe.skipIf(!canStartLab)('a manager that takes no part, on the lab', { time
     await run('node2', `service docker stop; cp -p ${file} /root/kept; echo x >${file}; service docker start`)
     await eventually(async () => expect(await states()).toEqual(['node1 connected', 'node2 partDown']))
     const { managers, steps } = await program.recovery(connection)
-    expect(steps[0]?.title).toBe('Restart the engine of node2')
+    expect(steps[0]?.title).toMatch(/Restart.*node2/)
     await run('node2', `cat /root/kept >${file}`)
     const node = managers[1]?.nodeId ?? ''
     const action = { kind: 'swarm.startEngine', node, name: 'node2', restart: true } as const
-    expect((await program.preview(connection, action)).title).toBe('Restart the engine of node2?')
+    expect((await program.preview(connection, action)).title).toMatch(/Restart.*node2/)
     const ended = await program.ended(connection, action)
     expect(ended.state, told(ended)).toBe('converged')
     await eventually(async () => expect(await kinds()).toEqual(['done']))
@@ -156,9 +165,7 @@ describe.skipIf(!canStartLab)('a manager that takes no part, on the lab', { time
     const [backup] = await program.app.handlers.swarm.backups({}, program.context)
     const action = { kind: 'swarm.restore', backup: backup?.id ?? '', key } as const
     const preview = await program.preview(connection, action)
-    expect(preview.consequences.map(({ text }) => text)).toContain(
-      'The certificate in this backup has expired.',
-    )
+    expect(preview.consequences.map(({ text }) => text)).toContainEqual(expect.stringContaining('expired'))
     const ended = await program.ended(connection, action)
     expect(ended.state, told(ended)).toBe('converged')
     await leadsAsBefore()

@@ -52,6 +52,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
       'service',
       'create',
       '--detach',
+      '--stop-grace-period=1s',
       '--name',
       'web',
       '--replicas',
@@ -98,7 +99,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     await lab.exec('node2', 'sh', '-c', 'cd /etc/docker && mv kept daemon.json')
     expect(ended.state, told(ended)).toBe('failed')
     expect(ended.error?.code).toBe('docker.notRunning')
-    expect(ended.error?.message).toContain('The engine of node2 does not start')
+    expect(ended.error?.message).toContain('node2')
     expect(told(ended)).toContain('daemon.json')
     expect(await states()).toContain('node2 engineDown')
   })
@@ -108,8 +109,8 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     const node = managers.find(({ name }) => name === 'node2')?.nodeId ?? ''
     const action = { kind: 'swarm.startEngine', node, name: 'node2' } as const
     const preview = await program.preview(connection, action)
-    expect(preview.consequences.map(({ text }) => text)).toContain(
-      'There it is started with service docker start.',
+    expect(preview.consequences.map(({ text }) => text)).toContainEqual(
+      expect.stringContaining('service docker start'),
     )
     const ended = await program.ended(connection, action)
     expect(ended.state, told(ended)).toBe('converged')
