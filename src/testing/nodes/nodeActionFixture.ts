@@ -11,7 +11,6 @@ import { rawNode } from '../engine/swarmObjects.ts'
 
 const never = new AbortController().signal
 
-/** The first leads, the others are workers. */
 export const three = () => [rawNode('node1', 'leader'), rawNode('node2'), rawNode('node3')]
 export const managers = () => [
   rawNode('node1', 'leader'),
@@ -19,7 +18,7 @@ export const managers = () => [
   rawNode('node3', 'manager'),
 ]
 
-/** A swarm that lasts as long as the test. */
+/** The swarm is closed when the test finishes. */
 export async function made(...args: Parameters<typeof fakeSwarm>): Promise<FakeSwarm> {
   const swarm = await fakeSwarm(...args)
   onTestFinished(() => swarm.close())
@@ -31,7 +30,7 @@ export const run = (on: FakeSwarm, input: ActionInput, tools: Partial<ActionTool
     tools: toolsWith({ picture: async () => on.tools.state(), ...tools }),
     signal: never,
   })
-/** Takes all steps; `onSight` may stop them. */
+/** Returns the last update. `onUpdate` can stop the operation. */
 export async function taken(
   on: Pick<FakeSwarm, 'tools'>,
   { follow }: Accepted,
@@ -44,13 +43,13 @@ export async function taken(
     last = sighting
     onSight(sighting, () => end.abort())
   }
-  if (last === undefined) throw new Error('nothing was seen')
+  if (last === undefined) throw new Error('the steps reported no progress')
   return last
 }
 export const states = ({ steps }: StepSighting): string[] =>
   steps.map(({ state, title }) => `${state}: ${title}`)
 
-/** A machine whose engine is in the swarm until it is told to leave. */
+/** A node whose Docker daemon reports being in the swarm until it is told to leave. */
 export async function machine(nodeId: string, onLeave: () => void, isManager = false) {
   let isIn = true
   const own = await made({ nodes: [] })

@@ -1,4 +1,3 @@
-// Makes and removes networks.
 import { commandLine } from '../../../shared/actions/index.ts'
 import { defineAction } from '../../core/actions/define.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'

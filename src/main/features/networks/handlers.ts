@@ -1,9 +1,9 @@
-// One network with what is attached to it on each node; the list is part of the live picture.
+// Details of one network, with its attachments on each node. The network list is part of the cluster state.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { networkDetails, type NodeHost } from '../../core/state/read/networkDetails.ts'
 import type { ReadClusters } from '../../core/state/readClusters.ts'
 
-/** @param nodeHost a node's own machine over its link */
+/** @param nodeHost connects directly to a node */
 export function networksHandlers(
   clusters: ReadClusters,
   nodeHost: (connectionId: string) => NodeHost,

@@ -1,4 +1,4 @@
-// Removing a network can be taken back only where that makes the same one again.
+// Removing a network can be undone only if an identical network can be created.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { networkScene, removeNetwork } from './networkActions.ts'
@@ -21,7 +21,7 @@ async function removed(network: object) {
   return { note, undo }
 }
 
-it('an overlay network is made again with its subnets', async () => {
+it('undo recreates an overlay network with its subnets', async () => {
   const { note, undo } = await removed(overlay)
   expect(note).toMatch(/^Can be undone/)
   expect(undo).toMatchObject({
@@ -32,13 +32,13 @@ it('an overlay network is made again with its subnets', async () => {
 })
 
 it.each([
-  ['a macvlan network of the swarm', { ...overlay, Driver: 'macvlan' }],
-  ['one with the settings of another', { ...overlay, ConfigFrom: { Network: 'front-config' } }],
+  ['a swarm-scoped macvlan network', { ...overlay, Driver: 'macvlan' }],
+  ['a network configured from another network', { ...overlay, ConfigFrom: { Network: 'front-config' } }],
   [
-    'one with reserved addresses',
+    'a network with reserved addresses',
     { ...overlay, IPAM: { Config: [{ ...pool, AuxiliaryAddresses: { router: '10.9.0.2' } }] } },
   ],
-  ['one whose addresses a plugin gives out', { ...overlay, IPAM: { Driver: 'infoblox', Config: [pool] } }],
-])('%s is gone for good, which is said before', async (_, network) => {
+  ['a network with an IPAM plugin', { ...overlay, IPAM: { Driver: 'infoblox', Config: [pool] } }],
+])('warns that removing %s cannot be undone', async (_, network) => {
   expect(await removed(network)).toEqual({ note: 'Cannot be undone.', undo: null })
 })

@@ -1,4 +1,3 @@
-// Create and remove a network.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { predefinedNetworks, type Network } from '../../../shared/model/network.ts'
@@ -20,14 +19,18 @@ export type RemoveNetworkAction = ActionOf<'network.remove'>
 
 const created = z.looseObject({ Id: z.string(), Warning: z.string().nullish() })
 
-/** Errors: `object.name`, `input.invalid` at `subnets.n.…` where one overlaps or does not fit. */
+/** Errors: `object.name`, or `input.invalid` at `subnets.n.…` if a subnet overlaps another or is invalid. */
 export function checkNetwork(action: CreateNetworkAction, present: readonly Network[]): void {
   if (present.some(({ name }) => name === action.name)) throw nameTaken('network', action.name)
   const mesh = present.find(({ ingress }) => ingress)
   if (action.ingress && mesh !== undefined)
-    throw new AppError('input.invalid', `${mesh.name} is the ingress network; a swarm has one only.`, {
-      field: 'ingress',
-    })
+    throw new AppError(
+      'input.invalid',
+      `${mesh.name} is already the ingress network. A swarm can have only one.`,
+      {
+        field: 'ingress',
+      },
+    )
   const [fault] = subnetFaults(
     action.subnets,
     present.filter(({ scope }) => scope === 'swarm'),
@@ -35,7 +38,7 @@ export function checkNetwork(action: CreateNetworkAction, present: readonly Netw
   if (fault !== undefined) throw new AppError('input.invalid', fault.message, { field: fault.field })
 }
 
-/** POST /networks/create, as docker network create sends it. Errors: as `checkNetwork`, what the engine refuses. */
+/** Sends the same request as `docker network create`. Errors: see `checkNetwork`, plus Docker's own. */
 export async function createNetwork(
   engine: Engine,
   action: CreateNetworkAction,
@@ -80,19 +83,18 @@ export async function createNetwork(
   )
   return {
     target: { kind: 'network', id: answer.Id, name },
-    follow: { kind: 'nothing', detail: `${name} is there; nothing is attached yet` },
+    follow: { kind: 'nothing', detail: `Created ${name}; nothing is attached yet` },
     warnings: answer.Warning ? [answer.Warning] : [],
     undo: { kind: 'network.remove', network: name },
     action,
   }
 }
 
-/** What is attached to a network, and what it would take to make it again. */
 export interface NetworkScene {
   readonly network: Network
   readonly services: readonly string[]
   readonly containers: readonly string[]
-  /** Null where that would make another network. */
+  /** The action that recreates this network. Null if its settings cannot be reproduced. */
   readonly again: CreateNetworkAction | null
 }
 
@@ -136,10 +138,10 @@ export async function networkScene(
   }
 }
 
-/** Errors: `object.inUse` naming what is attached; `input.invalid` for one that the engine keeps. */
+/** Errors: `object.inUse`, which lists the attachments, or `input.invalid` for a predefined network. */
 export function refuseAttached({ network: { name, ingress }, services, containers }: NetworkScene): void {
   if (predefinedNetworks.has(name) && !ingress) {
-    throw new AppError('input.invalid', `${name} is made by the engine itself and cannot be removed.`, {
+    throw new AppError('input.invalid', `${name} is a predefined Docker network and cannot be removed.`, {
       field: 'network',
     })
   }
@@ -147,7 +149,7 @@ export function refuseAttached({ network: { name, ingress }, services, container
     const how = ingress ? 'publishes ports through it' : 'is attached to it'
     const them = ingress ? 'publish ports through it' : 'are attached to it'
     throw new AppError('object.inUse', `${listed(services, 6)} ${services.length === 1 ? how : them}.`, {
-      hint: 'Detach or remove what uses the network first.',
+      hint: 'Detach or remove the services that use the network first.',
       details: { services },
     })
   }
@@ -160,7 +162,7 @@ export function refuseAttached({ network: { name, ingress }, services, container
   }
 }
 
-/** DELETE /networks/{id}. Errors: as `refuseAttached`; the engine's own where a node still has it attached. */
+/** Errors: see `assertRemovable`. Docker also refuses if the network is still in use on any node. */
 export async function removeNetwork(
   engine: Engine,
   action: RemoveNetworkAction,
@@ -178,7 +180,7 @@ export async function removeNetwork(
   } catch (error) {
     if (error instanceof AppError && /in use|active endpoints/i.test(error.message)) {
       throw new AppError('object.inUse', `${name} is still in use: ${error.message}`, {
-        hint: 'A task or container on some node is attached to it; the network’s page lists those it can see.',
+        hint: 'A task or container on one of the nodes is still attached. The network’s page lists the containers on all reachable nodes.',
         cause: error,
       })
     }
@@ -186,7 +188,7 @@ export async function removeNetwork(
   }
   return {
     target: { kind: 'network', id, name },
-    follow: { kind: 'nothing', detail: `${name} is gone` },
+    follow: { kind: 'nothing', detail: `Removed ${name}` },
     warnings: [],
     undo: scene.again,
     action: { ...action, network: name },

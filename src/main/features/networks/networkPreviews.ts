@@ -1,4 +1,3 @@
-// What making and removing networks would do. Pure.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -12,7 +11,7 @@ import {
   type NetworkScene,
 } from './networkActions.ts'
 
-/** Errors: `object.name`, `input.invalid` at the field. */
+/** Errors: see `checkNetwork`. */
 export function createNetworkPreview(
   action: CreateNetworkAction,
   present: readonly Network[],
@@ -21,7 +20,9 @@ export function createNetworkPreview(
   checkNetwork(action, present)
   const { name, encrypted, attachable, internal, ingress, subnets } = action
   const traits: Consequence[] = [
-    ...(ingress ? [consequence('ok', 'Ports are published through it, on every node.')] : []),
+    ...(ingress
+      ? [consequence('ok', 'It carries the traffic for ports that are published on every node.')]
+      : []),
     ...(subnets.length === 0
       ? [consequence('idle', 'The swarm picks a free subnet from its address pools.')]
       : [consequence('idle', `Its addresses come from ${listed(subnets.map(({ subnet }) => subnet))}.`)]),
@@ -34,7 +35,7 @@ export function createNetworkPreview(
           consequence(
             'hold',
             'Traffic between nodes is encrypted.',
-            'Every node must pass IP protocol 50 (ESP); it costs some throughput.',
+            'Every node must allow IP protocol 50 (ESP). Encryption reduces throughput somewhat.',
           ),
         ]
       : []),
@@ -42,12 +43,12 @@ export function createNetworkPreview(
       ? [
           consequence(
             'hold',
-            'It leads nowhere else.',
-            'Tasks in it reach each other, and nothing outside of it through it.',
+            'It has no external access.',
+            'Tasks can use it to reach each other, but nothing outside the network.',
           ),
         ]
       : []),
-    ...(attachable ? [consequence('idle', 'Containers started by hand may join it too.')] : []),
+    ...(attachable ? [consequence('idle', 'Standalone containers can attach to it.')] : []),
   ]
   return {
     title: `Create network ${name}?`,
@@ -60,7 +61,7 @@ export function createNetworkPreview(
   }
 }
 
-/** Errors: `object.inUse`, `input.invalid` for one that the engine keeps. */
+/** Errors: `object.inUse`, or `input.invalid` for a predefined network. */
 export function removeNetworkPreview(scene: NetworkScene): PreviewBody {
   refuseAttached(scene)
   const { name, stack, ingress } = scene.network
@@ -74,8 +75,8 @@ export function removeNetworkPreview(scene: NetworkScene): PreviewBody {
         ? [
             consequence(
               'bad',
-              'No port can be published through the routing mesh any more.',
-              `Until another ingress network is made${scene.again === null ? '' : ', as by undoing this'}.`,
+              'Ports can no longer be published through the routing mesh.',
+              `This lasts until you create another ingress network${scene.again === null ? '' : ' or undo the removal'}.`,
             ),
           ]
         : []),
@@ -85,6 +86,8 @@ export function removeNetworkPreview(scene: NetworkScene): PreviewBody {
     destructive: true,
     typedName: scene.again === null ? name : null,
     note:
-      scene.again === null ? 'Cannot be undone.' : 'Can be undone: it is made again with the same settings.',
+      scene.again === null
+        ? 'Cannot be undone.'
+        : 'Can be undone: the network is recreated with the same settings.',
   }
 }

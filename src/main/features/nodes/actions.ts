@@ -33,7 +33,7 @@ async function nodeScene(reference: string, { engine, tools, signal }: Asked): P
   return { node, tasks, nodes: state.nodes, services: state.services }
 }
 
-/** Managers that are choosing a leader, as after the last change of a role, are waited for. */
+/** Waits for a leader election to finish, for example after a role change. */
 const onceLed = ({ engine, signal }: Asked) => patiently(() => listNodes(engine, signal), signal)
 
 async function checkUnattendedDrain(reference: string, { engine, tools, signal }: Asked): Promise<void> {
@@ -47,7 +47,7 @@ async function checkUnattendedDrain(reference: string, { engine, tools, signal }
 
 const availability = defineAction<'node.availability'>({
   preview: async (wish, asked) => {
-    // The same happens, whichever way it is asked for.
+    // Setting the availability to `drain` has the same effect as `node.drain`.
     if (wish.availability === 'drain') {
       const { node, from } = wish
       return drain.preview({ kind: 'node.drain', node, from, scaleUpFirst: false, together: [] }, asked)

@@ -67,6 +67,6 @@ it('reports a plain timeout on a node without shares', async () => {
   expect((await askNode('', hang)).error?.code).toBe('timeout')
 })
 
-it('runs no command on a node that answers', async () => {
+it('runs no command on a node that responds', async () => {
   expect(await askNode(share, async () => [])).toEqual({ error: null, commands: 0 })
 })

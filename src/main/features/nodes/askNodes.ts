@@ -1,4 +1,4 @@
-// Asks every node's own engine the same over its link, a few nodes at a time, and tells what is known after each answer.
+// Runs the same query against Docker on every node, a few nodes at a time, and yields partial results.
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeReading } from '../../../shared/model/volume.ts'
@@ -9,9 +9,8 @@ import { Slots } from '../../core/jobs/slots.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { findShareHang } from '../../core/state/health/shareMounts.ts'
 
-/** So many nodes are asked at once. */
 const together = 8
-/** What is known is put together anew each time it is told: so many times as long as that took, it is not told again. */
+/** Consumers rebuild their result on every yield, so the next yield waits this many times as long as that took. */
 const rests = 5
 /** A hung share blocks Docker. The node's shares are checked this long before the timeout, so that the error can name it. */
 const SHARE_CHECK_LEAD_MS = 10_000
@@ -19,21 +18,24 @@ const SHARE_CHECK_LEAD_MS = 10_000
 export interface NodeQuestion<T> {
   readonly nodes: readonly SwarmNode[]
   readonly tools: Pick<ActionTools, 'nodeHost'>
-  /** As in `the volumes`, for errors. */
+  /** Used in error messages, for example `the volumes`. */
   readonly what: string
-  /** A node has so long; milliseconds. */
+  /** Applies to each node separately. */
   readonly patienceMs: number
   readonly ask: (engine: Engine, node: SwarmNode, signal: AbortSignal) => Promise<T>
 }
 
 export interface NodeAnswers<T> {
-  /** By host name. */
+  /** Sorted by hostname. */
   readonly readings: readonly NodeReading[]
   readonly found: ReadonlyArray<{ readonly node: SwarmNode; readonly answer: T }>
   readonly ended: boolean
 }
 
-/** Yields at once and as nodes answer; ends with the last, or when `signal` aborts. A node that fails is an answer. */
+/**
+ * Yields immediately, then as nodes respond, until all have responded or `signal` aborts. A node's failure is
+ * reported in `readings` instead of thrown.
+ */
 export async function* askNodes<T>(
   { nodes: asked, tools, what, patienceMs, ask }: NodeQuestion<T>,
   signal: AbortSignal,
@@ -65,7 +67,7 @@ export async function* askNodes<T>(
       if (until.aborted || !limit.aborted) throw error
       throw (
         (await shareHang) ??
-        new AppError('timeout', `It did not answer within ${patienceMs / 1000} s.`, { cause: error })
+        new AppError('timeout', `The node did not respond within ${patienceMs / 1000} s.`, { cause: error })
       )
     } finally {
       answered.abort()

@@ -1,4 +1,4 @@
-// What pausing or activating a node would do, and what draining it means for the rest.
+// Previews pausing or activating a node. Drain and removal previews share some of the warnings.
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -9,17 +9,17 @@ import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 
 export interface NodeScene {
   readonly node: SwarmNode
-  /** All the engine remembers of this node. */
+  /** Includes the stopped tasks that Docker still keeps in its history. */
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly services: ReadonlyMap<string, Service>
 }
 
 type Body = Omit<ActionPreview, 'commands' | 'asOf'>
-/** A drain has a preview of its own. */
+/** Draining is handled by `drainPreview`. */
 type Action = Pick<AvailabilityAction, 'from'> & { readonly availability: 'active' | 'pause' }
 
-/** Errors: `engine.conflict` where the availability is another than `from` by now. */
+/** Errors: `engine.conflict` if the availability no longer matches `from`. */
 export function availabilityPreview(action: Action, scene: NodeScene): Body {
   const { node } = scene
   if (action.from !== undefined && action.from !== node.availability) {
@@ -36,17 +36,21 @@ export function availabilityPreview(action: Action, scene: NodeScene): Body {
             consequence(
               'idle',
               'Nothing changes.',
-              `${node.hostname} is set to ${node.availability} already.`,
+              `${node.hostname} is already set to ${node.availability}.`,
             ),
           ]
         : action.availability === 'pause'
           ? pausing(scene)
           : [
-              consequence('ok', `${node.hostname} takes new tasks.`, 'Global services that fit start there.'),
+              consequence(
+                'ok',
+                `${node.hostname} accepts new tasks.`,
+                'Global services start there if their constraints allow it.',
+              ),
               consequence(
                 'idle',
-                'What moved away does not come back by itself.',
-                'Restart a service to spread it again.',
+                'Tasks that moved to other nodes do not return automatically.',
+                'Restart a service to rebalance its tasks.',
               ),
             ],
     confirm: `${verb} ${node.hostname}`,
@@ -59,19 +63,19 @@ export function availabilityPreview(action: Action, scene: NodeScene): Body {
 function pausing(scene: NodeScene): Consequence[] {
   const live = liveTasks(scene.tasks).length
   return [
-    consequence('hold', `${scene.node.hostname} takes no new tasks.`),
+    consequence('hold', `${scene.node.hostname} accepts no new tasks.`),
     live === 0
-      ? consequence('idle', 'No task runs there.')
+      ? consequence('idle', 'No tasks are running on it.')
       : consequence(
           'ok',
-          `Its ${counted(live, 'task')} ${live === 1 ? 'goes' : 'go'} on.`,
-          'One that ends is replaced on another node.',
+          `Its ${counted(live, 'task')} ${live === 1 ? 'keeps' : 'keep'} running.`,
+          'If a task stops, it is replaced on another node.',
         ),
     ...lastActive(scene),
   ]
 }
 
-/** @param together ids of the other nodes that go at the same time: all of them are told the same, by all their names */
+/** @param together ids of other nodes drained at the same time. All get the same warning, which names them all. */
 export function lastActive(
   { node, nodes }: Pick<NodeScene, 'node' | 'nodes'>,
   together: ReadonlySet<string> = new Set(),
@@ -91,7 +95,7 @@ export function lastActive(
         consequence(
           'bad',
           isOne ? `${node.hostname} is the last active node.` : `${names} are the last active nodes.`,
-          'No task can be placed anywhere until a node is active again.',
+          'No tasks can be scheduled until a node is active again.',
         ),
       ]
     : [
@@ -99,8 +103,8 @@ export function lastActive(
           'warn',
           isOne
             ? `Only ${only.hostname} stays active.`
-            : `Without ${names} only ${only.hostname} stays active.`,
-          'It takes everything; if it fails, nothing runs.',
+            : `Without ${names}, only ${only.hostname} stays active.`,
+          'All tasks will run on that node. If it fails, every service goes down.',
         ),
       ]
 }
@@ -112,7 +116,7 @@ export function managerStays({ manager, hostname }: SwarmNode): Consequence[] {
         consequence(
           'ok',
           `${hostname} stays a manager.`,
-          'A drain moves tasks only; the quorum is not touched.',
+          'Draining only moves tasks. It does not affect the quorum.',
         ),
       ]
 }

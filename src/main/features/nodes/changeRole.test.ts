@@ -1,4 +1,3 @@
-// What promoting and demoting send to an engine, and when they are refused or have to wait.
 import { beforeAll, expect, test } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -8,14 +7,14 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-/** Three managers, the third of which came back so many milliseconds ago. */
+/** Creates three managers. The third came back online `agoMs` ago. */
 async function returned(ago: number) {
   const back = rawNode('node3', 'manager')
   back.UpdatedAt = new Date(Date.now() - ago).toISOString()
   return { back, on: await made({ nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager'), back] }) }
 }
 
-test('promoting changes the role alone, at the version it was read at', async () => {
+test('promoting changes only the role, using the version that was read', async () => {
   const on = await made({ nodes: three() })
   const accepted = await run(on, { kind: 'node.role', node: 'node2', role: 'manager', from: 'worker' })
   expect(on.nodes.get('id-node2')?.Spec).toEqual({
@@ -32,7 +31,7 @@ test('promoting changes the role alone, at the version it was read at', async ()
   })
 })
 
-test('a role that another changed meanwhile is read again, and refused where it is no longer what was seen', async () => {
+test('retries after a concurrent update, and refuses if the role is no longer the expected one', async () => {
   const on = await made({ nodes: three() })
   let once = true
   on.intercept = ({ path }) => {
@@ -49,7 +48,7 @@ test('a role that another changed meanwhile is read again, and refused where it 
   ).rejects.toMatchObject({ code: 'engine.conflict' })
 })
 
-test('the same role again sends nothing', async () => {
+test('sends nothing if the role is unchanged', async () => {
   const on = await made({ nodes: three() })
   const accepted = await run(on, { kind: 'node.role', node: 'node2', role: 'worker' })
   expect(accepted).toMatchObject({ follow: { kind: 'nothing' }, undo: null })
@@ -71,7 +70,7 @@ test.each([
   ["can't remove member from the raft: this would result in a loss of quorum", 'swarm.quorumAtRisk'],
   ['attempting to demote the last manager of the swarm', 'swarm.lastManager'],
   ["can't find manager in raft memberlist", 'engine.conflict', 404],
-])('the engine’s own refusal (%s) is told as %s', async (message, code, status = 400) => {
+])('maps Docker’s refusal (%s) to %s', async (message, code, status = 400) => {
   const on = await made({ nodes: managers() })
   on.intercept = ({ path }) =>
     path.endsWith('/update')
@@ -80,7 +79,7 @@ test.each([
   await expect(run(on, { kind: 'node.role', node: 'node2', role: 'worker' })).rejects.toMatchObject({ code })
 })
 
-test('a promotion that the engine made but gave up on answering is nobody else’s change', async () => {
+test('does not report a conflict if Docker applied the promotion but timed out', async () => {
   const on = await made({ nodes: [rawNode('node1', 'leader'), rawNode('node2')] })
   on.intercept = ({ method, path }) => {
     if (method !== 'POST' || !path.endsWith('/update')) return undefined
@@ -96,7 +95,7 @@ test('a promotion that the engine made but gave up on answering is nobody else�
   expect(on.changes()).toEqual(['POST /nodes/id-node2/update'])
 })
 
-test('the leader is demoted once a manager that has only just come back knows the others', async () => {
+test('waits for a restarted manager to catch up before demoting the leader', async () => {
   const { on } = await returned(29_000)
   const began = Date.now()
   await run(on, { kind: 'node.role', node: 'node1', role: 'worker' })
@@ -104,7 +103,7 @@ test('the leader is demoted once a manager that has only just come back knows th
   expect(on.changes()).toEqual(['POST /nodes/id-node1/update'])
 })
 
-test('the leader stays where a manager that would stay knows no other, though it is called reachable', async () => {
+test('refuses to demote the leader if a reachable manager knows none of its peers', async () => {
   const on = await made({ nodes: managers() })
   const strange = await made({ nodes: [] })
   strange.intercept = () => ({
@@ -123,7 +122,7 @@ test('the leader stays where a manager that would stay knows no other, though it
   expect(on.changes()).toEqual(['POST /nodes/id-node1/update'])
 })
 
-test('the leader stays there also where a shortened id names it', async () => {
+test('also checks the remaining managers if the leader is given by short id', async () => {
   const leader = { ...rawNode('node1', 'leader'), ID: 'x7yb8n3kq0c4w5m1' }
   const on = await made({ nodes: [leader, rawNode('node2', 'manager')] })
   const strange = await made({ nodes: [] })
@@ -135,14 +134,14 @@ test('the leader stays there also where a shortened id names it', async () => {
   expect(on.changes()).toEqual([])
 })
 
-test('another manager is demoted at once', async () => {
+test('demotes a non-leader without waiting', async () => {
   const { on } = await returned(0)
   const began = Date.now()
   await run(on, { kind: 'node.role', node: 'node2', role: 'worker' })
   expect(Date.now() - began).toBeLessThan(20_000)
 })
 
-test('the leader stays where the manager that had come back is lost again', async () => {
+test('refuses to demote the leader if the restarted manager goes down again', async () => {
   const { on, back } = await returned(0)
   let lists = 0
   on.intercept = ({ path }) => {
@@ -157,7 +156,7 @@ test('the leader stays where the manager that had come back is lost again', asyn
   expect(on.changes()).toEqual([])
 })
 
-test('demoting the node of the connection cannot be undone through it', async () => {
+test('offers no undo after demoting the connected node', async () => {
   const on = await made({ nodes: managers() })
   const accepted = await run(on, { kind: 'node.role', node: 'node1', role: 'worker' })
   expect(accepted).toMatchObject({ follow: { kind: 'roleSettles', connected: true }, undo: null })

@@ -1,4 +1,4 @@
-// Promote and demote: only Spec.Role changes; the managers agree on it by themselves after.
+// Promotes and demotes nodes. Only Spec.Role is written; the managers then update their membership.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -16,8 +16,8 @@ import { managersSettled, newcomersSettled, settling } from './settledManagers.t
 import { pause } from '../../../shared/util/pause.ts'
 
 /**
- * POST /nodes/{id}/update. Errors: `engine.conflict` where the role is another than `from` by now, `swarm.quorumAtRisk`
- * where a demotion would break the quorum and is not forced, or the engine itself refuses it, `swarm.lastManager`.
+ * Errors: `engine.conflict` if the role no longer matches `from`; `swarm.quorumAtRisk` if an unforced demotion
+ * would break the quorum, or if Docker refuses it; `swarm.lastManager`.
  */
 export async function changeRole(engine: Engine, action: RoleAction, signal: AbortSignal): Promise<Accepted> {
   const { role, from, force } = action
@@ -35,10 +35,10 @@ export async function changeRole(engine: Engine, action: RoleAction, signal: Abo
   }
   refuseRole(node, from)
   if (node.role === role) {
-    return { ...common, follow: { kind: 'nothing', detail: `${hostname} is a ${role} already` }, undo: null }
+    return { ...common, follow: { kind: 'nothing', detail: `${hostname} is already a ${role}` }, undo: null }
   }
   if (role === 'worker') {
-    // What is refused is refused before the wait for managers that have just come back, too.
+    // Check before the wait too, so that an unsafe demotion fails immediately.
     await guardDemotion(engine, node, force, signal)
     await managersSettled(engine, id, signal)
     await guardDemotion(engine, node, force, signal)
@@ -48,7 +48,7 @@ export async function changeRole(engine: Engine, action: RoleAction, signal: Abo
   return {
     ...common,
     follow: { kind: 'roleSettles', nodeId: id, role, connected },
-    // As a worker it can no longer be asked to become a manager again.
+    // Once the connected node is a worker, it cannot handle the request to promote it again.
     undo:
       connected && role === 'worker'
         ? null
@@ -60,8 +60,8 @@ type Named = Pick<SwarmNode, 'id' | 'hostname'>
 const lookEveryMs = 500
 
 /**
- * The same as part of a step, over losses of the link; what the role was does not matter.
- * @returns null where the user stopped it before it was done. Errors: as `changeRole`
+ * Changes the role from within a step, whatever the current role is. Retries if the connection drops.
+ * @returns null if the user stopped the operation first. Errors: see `changeRole`.
  */
 export async function* insistOnRole(
   tools: StepTools,
@@ -82,7 +82,7 @@ export async function* insistOnRole(
     })
     if (asked === null) return null
     if (asked.value) return { value: true }
-    yield { detail: 'Waiting until a manager that has just come knows the others' }
+    yield { detail: 'Waiting for a new or restarted manager to catch up' }
     await pause(lookEveryMs, signal)
   }
 }
@@ -98,7 +98,7 @@ async function guardDemotion(
   guardQuorum(demoting(node), demotionOf(await listNodes(engine, signal), node.id), force)
 }
 
-/** @param from where it is another by now, the change is refused */
+/** @param from the expected current role. The change is refused if the role differs. */
 async function writeRole(
   engine: Engine,
   node: Named,
@@ -126,15 +126,19 @@ async function writeRole(
 
 const roleOf = ({ Spec: { Role } }: RawNode): SwarmNode['role'] => (Role === 'manager' ? 'manager' : 'worker')
 
-/** The engine's own guard, in the words of this one (moby/swarmkit error texts). */
+/** Maps SwarmKit's own refusals to the errors that Swarmdeck's checks use. */
 function roleError(error: unknown, what: string): unknown {
   if (!(error instanceof AppError)) return error
   const words = `${error.message} ${JSON.stringify(error.details?.['engine'] ?? '')} ${engineWords(error.cause)}`
   if (/would result in a loss of quorum/i.test(words)) {
-    return new AppError('swarm.quorumAtRisk', `${what} is refused by the engine: the quorum would be lost.`, {
-      hint: 'Bring managers back or add one first. The engine does not do this even by force.',
-      cause: error,
-    })
+    return new AppError(
+      'swarm.quorumAtRisk',
+      `${what} was refused by Docker because the swarm would lose its quorum.`,
+      {
+        hint: 'Bring the unavailable managers back or add a manager first. Docker does not allow forcing this.',
+        cause: error,
+      },
+    )
   }
   if (/demote the last manager/i.test(words)) {
     return new AppError('swarm.lastManager', `${what} would leave the swarm without any manager.`, {
@@ -143,10 +147,14 @@ function roleError(error: unknown, what: string): unknown {
     })
   }
   if (/find manager in raft memberlist/i.test(words)) {
-    return new AppError('engine.conflict', `${what} is not possible: it is not among the managers yet.`, {
-      hint: 'If 2377/tcp is closed to it from the managers, open it there. Try again once the nodes list shows it as reachable. If its machine is gone for good, remove it instead.',
-      cause: error,
-    })
+    return new AppError(
+      'engine.conflict',
+      `${what} is not possible because it has not joined the other managers yet.`,
+      {
+        hint: 'Make sure that the managers can reach it on 2377/tcp, and try again once the node list shows it as reachable. If the node is permanently gone, remove it instead.',
+        cause: error,
+      },
+    )
   }
   return error
 }

@@ -1,4 +1,4 @@
-// The whole life of nodes on the demo swarm, which must bear what the screen offers there.
+// The demo swarm must support every node action that the interface offers.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../../demo/engine.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
@@ -70,7 +70,7 @@ const volumesOf = async (id: string) =>
 const nodeNamed = async (name: string) =>
   (await listNodes(engine, never)).find(({ hostname }) => hostname === name)
 
-test('demotes the leader, who hands over, and promotes', async () => {
+test('demotes the leader, elects a new one and promotes a worker', async () => {
   expect(await ended({ kind: 'node.role', node: 'demo-node1', role: 'worker' })).toMatchObject({
     state: 'converged',
   })
@@ -84,7 +84,7 @@ test('demotes the leader, who hands over, and promotes', async () => {
   await ended({ kind: 'node.role', node: 'demo-node1', role: 'manager' })
 })
 
-test('drains with second tasks first, and takes them back', async () => {
+test('scales up before a drain and back down afterward', async () => {
   const before = await listServices()
   expect(await ended({ kind: 'node.drain', node: 'demo-node3', scaleUpFirst: true })).toMatchObject({
     state: 'converged',
@@ -94,7 +94,7 @@ test('drains with second tasks first, and takes them back', async () => {
   expect((await nodeNamed('demo-node3'))?.availability).toBe('drain')
 })
 
-test('removes a node that its own engine told to leave', async () => {
+test('makes a node leave the swarm and removes it', async () => {
   const state = async () => (await nodeNamed('demo-node5'))?.state
   const id = (await nodeNamed('demo-node5'))?.id ?? ''
   expect(await volumesOf(id)).not.toEqual(await volumesOf((await nodeNamed('demo-node1'))?.id ?? ''))
@@ -103,7 +103,7 @@ test('removes a node that its own engine told to leave', async () => {
   expect(await state()).toBeUndefined()
 })
 
-test('spreads a service anew', async () => {
+test('rebalances a service', async () => {
   await ended({ kind: 'node.availability', node: 'demo-node3', availability: 'active' })
   expect(await ended({ kind: 'cluster.rebalance', services: ['shop_web'] })).toMatchObject({
     state: 'converged',

@@ -1,4 +1,5 @@
-// Before the leader steps down: whether the managers that stay know of each other. The leader cannot tell, so each is asked.
+// Before the leader is demoted, checks that the remaining managers know each other. The leader cannot tell,
+// so each manager is queried directly.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,9 +13,10 @@ import type { RoleAction } from './rolePreview.ts'
 const patienceMs = 10_000
 
 /**
- * A manager that lost its power just after it was promoted comes back without knowing any other (swarmkit, seen with Engine
- * 20.10). The leader calls it reachable; without this leader nobody would ever lead again. GET /nodes on each that stays, over
- * its own link; one without a link is believed. Errors: `swarm.quorumAtRisk`, those of getNode.
+ * A manager that loses power just after its promotion restarts without knowing any peers (SwarmKit, seen with
+ * Engine 20.10). The leader still reports it as reachable, but no new leader could be elected. This calls
+ * GET /nodes on each remaining manager; those that Swarmdeck cannot connect to are assumed to be fine.
+ * Errors: `swarm.quorumAtRisk`, and the errors of `getNode`.
  */
 export async function demotable(
   engine: Engine,
@@ -37,7 +39,7 @@ export async function demotable(
   const names = listed(lost.map(({ hostname }) => hostname))
   throw new AppError(
     'swarm.quorumAtRisk',
-    `Demoting ${leaving.hostname} would break the quorum: ${names} ${lost.length === 1 ? 'knows' : 'know'} no other manager.`,
+    `Demoting ${leaving.hostname} would break the quorum: ${names} ${lost.length === 1 ? 'has' : 'have'} no record of the other managers.`,
     { hint: `Demote ${names} and promote it again first.`, details: forcible },
   )
 }

@@ -1,4 +1,3 @@
-// What a drain is said to do: which tasks go where, which have no place, and which can have a second one first.
 import { expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
 import { atOnce } from '../../../testing/inPortionsFixture.ts'
@@ -26,13 +25,13 @@ const drain = (
 ) => atOnce(drainPreview({ kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...more }, scene))
 const said = (scene: DrainScene, more = {}) =>
   drain(scene, more).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
-/** Of one service named web, whose only task is on node3. */
+/** A single service, web, whose only task is on node3. */
 const webAsking = (template: Record<string, unknown>, more: Partial<DrainScene> = {}) =>
   sceneOf({ services: byId([serviceOf('web', asking(template))]), ...more })
 const planOf = (scene: DrainScene) => atOnce(drainPlan(scene))
 const why = (scene: DrainScene) => planOf(scene).moves[0]?.why
 
-test('says what moves, what has a gap, and that it takes nothing until it is activated', () => {
+test('lists the tasks that move and the downtime, and notes that the node accepts no new tasks', () => {
   const scene = sceneOf({
     services: byId([serviceOf('web'), serviceOf('api', three(2))]),
     tasks: [taskOf('web.1', 'node3'), taskOf('api.1', 'node3'), taskOf('api.2', 'node1')],
@@ -46,12 +45,12 @@ test('says what moves, what has a gap, and that it takes nothing until it is act
   })
   expect(said(scene)).toEqual([
     '2 tasks move. api and web',
-    'web will be down briefly. All its tasks are here, and stop before others start. Starting a second task first avoids that.',
-    'It takes no new ones until it is activated.',
+    'web will be down briefly. All its tasks are on this node and stop before their replacements start. Starting a second task first avoids that.',
+    'It accepts no new tasks until it is activated.',
   ])
 })
 
-test('one line a service says how many tasks there are and which nodes may take them', () => {
+test('lists the task count and eligible nodes of each service', () => {
   const scene = sceneOf({
     services: byId([
       serviceOf('web', { ...three(3), ...asking({ Placement: { Constraints: ['node.role==worker'] } }) }),
@@ -64,16 +63,18 @@ test('one line a service says how many tasks there are and which nodes may take 
     ],
   })
   expect(drain(scene).places).toEqual([
-    { service: 'agent', tasks: 1, fate: 'ends', to: [], note: 'One runs on each node.' },
+    { service: 'agent', tasks: 1, fate: 'ends', to: [], note: 'Global service: one task per node.' },
     { service: 'web', tasks: 2, fate: 'moves', to: ['node2'], note: '' },
   ])
-  expect(said(scene)).toContain('1 global task ends there. agent: one runs on each node, so none moves.')
+  expect(said(scene)).toContain(
+    '1 global task stops. agent: global services run one task per node, so their tasks do not move.',
+  )
 })
 
-test('a task has no place where every other node that is ready lacks what its constraints ask for', () => {
+test('cannot place a task if no other ready node meets its constraints', () => {
   const scene = webAsking({ Placement: { Constraints: ['node.hostname==node3'] } })
   expect(said(scene)[0]).toBe(
-    'web has no other place for its task. No other node that is ready and active meets node.hostname==node3.',
+    'web has no other node for its task. No other node that is ready and active meets node.hostname==node3.',
   )
   expect(drain(scene).places?.[0]).toMatchObject({ fate: 'nowhere', to: [] })
 })
@@ -82,11 +83,11 @@ test.each([
   ['paused', byId([nodeOf('node1', { availability: 'pause' }), nodeOf('node3')])],
   ['down', byId([nodeOf('node1', { state: 'down' }), nodeOf('node3')])],
   ['absent', byId([nodeOf('node3')])],
-])('a task has no place where the others are %s', (_, nodes) => {
+])('cannot place a task if the other nodes are %s', (_, nodes) => {
   expect(why(sceneOf({ nodes }))).toBe('No other node is ready and active.')
 })
 
-test('memory that is reserved elsewhere is not free, and says how much is missing', () => {
+test('subtracts reserved memory and reports the shortfall', () => {
   const nodes = byId([
     nodeOf('node1', { memoryBytes: 4 * 2 ** 30 }),
     nodeOf('node2', { memoryBytes: 2 ** 30 }),
@@ -103,14 +104,14 @@ test('memory that is reserved elsewhere is not free, and says how much is missin
   )
 })
 
-test('cores are counted as memory is, and a node that tells nothing of itself is not held against it', () => {
+test('checks reserved CPUs, except on nodes that report no CPU count', () => {
   const six = { Resources: { Reservations: { NanoCPUs: 6e9 } } }
   expect(why(webAsking(six))).toMatch(/^node1 has 4 cores free, web reserves 6/)
   const silent = byId([nodeOf('node1', { nanoCpus: 0 }), nodeOf('node3')])
   expect(planOf(webAsking(six, { nodes: silent })).moves[0]?.placed).toBe(1)
 })
 
-test('what one task takes, the next one no longer finds', () => {
+test('counts the reservations of tasks placed earlier in the plan', () => {
   const half = asking({ Resources: { Reservations: { NanoCPUs: 3e9 } } })
   const scene = sceneOf({
     services: byId([serviceOf('web', { ...three(3), ...half })]),
@@ -119,12 +120,12 @@ test('what one task takes, the next one no longer finds', () => {
   expect(planOf(scene).moves[0]).toMatchObject({ tasks: 3, placed: 2 })
   expect(said(scene)[0]).toBe('2 tasks move. web (2)')
   expect(said(scene)[1]).toMatch(
-    /^web has no other place for 1 of 3 tasks\. node1 has 1 core free, web reserves 3 cores/,
+    /^web has no other node for 1 of 3 tasks\. node1 has 1 core free, web reserves 3 cores/,
   )
   expect(drain(scene).places?.[0]).toMatchObject({ fate: 'partly', to: ['node1', 'node2'] })
 })
 
-test('generic resources are counted by what nodes have and tasks hold', () => {
+test('compares the generic resources of nodes with the reservations of tasks', () => {
   const gpus = (Value: number) =>
     asking({
       Resources: { Reservations: { GenericResources: [{ DiscreteResourceSpec: { Kind: 'gpu', Value } }] } },
@@ -139,7 +140,7 @@ test('generic resources are counted by what nodes have and tasks hold', () => {
   )
 })
 
-test('a log driver is a plugin that the node must have, where it tells of any', () => {
+test('requires the log driver on nodes that report log plugins', () => {
   const told = (name: string) => ({ plugins: [{ type: 'Log', name }] })
   const nodes = byId([
     nodeOf('node1', told('json-file')),
@@ -153,7 +154,7 @@ test('a log driver is a plugin that the node must have, where it tells of any', 
   expect(to('none')).toEqual(['node1', 'node2', 'node4'])
 })
 
-test('a host port that any service holds on a node is taken there', () => {
+test('excludes nodes on which any service already uses the host port', () => {
   const scene = sceneOf({
     services: byId([serviceOf('web', { ports: hostPort }), serviceOf('other', { ports: hostPort })]),
     tasks: [taskOf('web.1', 'node3'), taskOf('other.1', 'node1')],
@@ -163,7 +164,7 @@ test('a host port that any service holds on a node is taken there', () => {
   expect(why(full)).toBe('node1 has port 80/tcp taken; node2 has port 80/tcp taken.')
 })
 
-test('a node that runs as many as it may takes no more', () => {
+test('excludes nodes that have reached the maximum replicas per node', () => {
   const scene = sceneOf({
     services: byId([serviceOf('web', { ...three(3), ...asking({ Placement: { MaxReplicas: 1 } }) })]),
     tasks: [taskOf('web.1', 'node3'), taskOf('web.2', 'node1'), taskOf('web.3', 'node2')],
@@ -171,7 +172,7 @@ test('a node that runs as many as it may takes no more', () => {
   expect(why(scene)).toMatch(/^node1 is at its maximum of 1 replica/)
 })
 
-test('an image for another processor, or a volume plugin that is missing, keeps it away', () => {
+test('excludes nodes with another architecture or without the volume plugin', () => {
   const arm = { Placement: { Platforms: [{ Architecture: 'arm64', OS: 'linux' }] } }
   expect(why(webAsking(arm))).toMatch(/^node1 is linux\/x86_64, for which the image is not made/)
   const amd = { Placement: { Platforms: [{ Architecture: 'amd64', OS: 'linux' }] } }
@@ -193,16 +194,16 @@ test('an image for another processor, or a volume plugin that is missing, keeps 
   expect(plan.moves[0]?.leaves).toEqual([])
 })
 
-test('local volumes stay, and are named', () => {
+test('lists the local volumes that stay behind', () => {
   const mount = { Type: 'volume', Source: 'cache', Target: '/c' }
   const scene = webAsking({ ContainerSpec: { Mounts: [mount] } })
   expect(said(scene)).toContain(
-    'Local volumes stay on node3. cache of web: the task finds an empty one elsewhere.',
+    'Local volumes stay on node3. cache of web: the task starts with an empty volume on the new node.',
   )
   expect(drain(scene).places?.[0]?.note).toBe('cache stays behind.')
 })
 
-test('a share is where the task goes; a path of the node is not, unless each node has its own', () => {
+test('warns about local volumes and host paths, but not about shares or system paths', () => {
   const share = (type: string) => ({
     Type: 'volume',
     Source: `on-${type}`,
@@ -219,26 +220,26 @@ test('a share is where the task goes; a path of the node is not, unless each nod
   ]
   const scene = webAsking({ ContainerSpec: { Mounts: mounts } })
   expect(said(scene).filter((line) => line.includes('node3.'))).toEqual([
-    'Local volumes stay on node3. on-ext4 of web: the task finds an empty one elsewhere.',
+    'Local volumes stay on node3. on-ext4 of web: the task starts with an empty volume on the new node.',
     'Data in host paths stays on node3. /srv/pg of web: the other node must have this path too.',
   ])
   expect(drain(scene).places?.[0]?.note).toBe('on-ext4 and /srv/pg stay behind.')
 })
 
-test('tasks that are not restarted end with the drain, with a second task first or without', () => {
+test('stops tasks with restart condition none, with or without scaling up first', () => {
   const scene = sceneOf({ services: byId([serviceOf('web', { restart: 'none' })]) })
   for (const scaleUpFirst of [false, true]) {
     expect(said(scene, { scaleUpFirst })).toEqual([
-      '1 task ends and is not started again. web: the restart condition is none.',
-      'It takes no new ones until it is activated.',
+      '1 task stops and is not restarted. web: the restart condition is none.',
+      'It accepts no new tasks until it is activated.',
     ])
   }
   expect(drain(scene).places).toEqual([
-    { service: 'web', tasks: 1, fate: 'ends', to: [], note: 'It is not started again.' },
+    { service: 'web', tasks: 1, fate: 'ends', to: [], note: 'It is not restarted.' },
   ])
 })
 
-test('jobs go on where they are, and the drain waits for them', () => {
+test('waits for jobs to finish on the node', () => {
   const scene = sceneOf({
     services: byId([
       serviceOf('backup', { mode: { kind: 'replicated-job', total: 3, concurrent: 1 } }),
@@ -247,7 +248,7 @@ test('jobs go on where they are, and the drain waits for them', () => {
     tasks: [taskOf('backup.0', 'node3'), taskOf('sweep.node3', 'node3', { slot: null })],
   })
   expect(said(scene)[0]).toBe(
-    '2 job tasks run to their end here. The drain waits for backup and sweep. Swarm stops sweep here as soon as another of its tasks ends.',
+    '2 job tasks run to completion on this node. The drain waits for backup and sweep. Swarm stops sweep on this node as soon as any of its other tasks finishes.',
   )
   expect(drain(scene).places?.[0]).toEqual({
     service: 'backup',
@@ -258,7 +259,7 @@ test('jobs go on where they are, and the drain waits for them', () => {
   })
 })
 
-test('second tasks first: those that can have one are scaled, and the commands say how', () => {
+test('scales eligible services up first and shows the commands', () => {
   const scene = sceneOf({
     services: byId([serviceOf('web'), serviceOf('api', three(2)), serviceOf('free', three(2))]),
     tasks: [
@@ -280,11 +281,11 @@ test('second tasks first: those that can have one are scaled, and the commands s
     'docker service scale api=2 web=1',
   ])
   expect(said(scene, { scaleUpFirst: true })).toContain(
-    'api and web stay up. Each gets one task more elsewhere before the drain, and loses it after.',
+    'api and web stay up. Each gets an extra task on another node until the drain is complete.',
   )
 })
 
-test('a second task is left out where it would do harm, or finds no place anyway', () => {
+test('does not scale up if a second task is unsafe or cannot be placed', () => {
   const volume = { ContainerSpec: { Image: 'x', Mounts: [{ Type: 'volume', Source: 'pg', Target: '/d' }] } }
   const readOnly = {
     ContainerSpec: { Image: 'x', Mounts: [{ Type: 'bind', Source: '/etc', Target: '/e', ReadOnly: true }] },
@@ -304,17 +305,17 @@ test('a second task is left out where it would do harm, or finds no place anyway
   const plan = planOf(scene)
   expect(plan.scaleUps.map(({ name }) => name)).toEqual(['reads'])
   expect(plan.leftOut.map(({ name, why: because }) => `${name}: ${because}`)).toEqual([
-    'busy: its update is under way',
-    'db: two would write to pg at once',
-    'edge: it publishes 80/tcp on the node itself',
+    'busy: its update is in progress',
+    'db: two tasks would write to pg at once',
+    'edge: it publishes 80/tcp in host mode',
     'once: its restart condition is none',
   ])
   expect(said(scene, { scaleUpFirst: true })).toContain(
-    'db will still be down briefly. No second task first: two would write to pg at once.',
+    'db will still be down briefly. It cannot run a second task: two tasks would write to pg at once.',
   )
 })
 
-test('the last active nodes and a manager are named as such', () => {
+test('notes that the node is the last active one and stays a manager', () => {
   const nodes = byId([nodeOf('node1', { availability: 'drain' }), manager('node3')])
   expect(said(sceneOf({ nodes }))).toEqual(
     expect.arrayContaining([
@@ -324,15 +325,15 @@ test('the last active nodes and a manager are named as such', () => {
   )
 })
 
-test('a node that is drained already changes nothing, or is only waited for', () => {
+test('only waits for the remaining tasks if the node is already set to drain', () => {
   const nodes = byId([nodeOf('node1'), nodeOf('node3', { availability: 'drain' })])
-  expect(said(sceneOf({ nodes, tasks: [] }))).toEqual(['Nothing changes. node3 is drained already.'])
+  expect(said(sceneOf({ nodes, tasks: [] }))).toEqual(['Nothing changes. node3 is already drained.'])
   expect(said(sceneOf({ nodes }))).toEqual([
-    '1 task has yet to leave. node3 is set to drain already; this waits until it is empty.',
+    '1 task is still on the node. node3 is already set to drain. Swarmdeck waits until it is empty.',
   ])
 })
 
-test('another availability than the user saw is refused', () => {
+test('refuses if the availability changed since the user saw it', () => {
   expect(() => drain(sceneOf(), { from: 'pause' })).toThrow(
     expect.objectContaining({ code: 'engine.conflict', details: { was: 'pause', now: 'active' } }),
   )

@@ -1,4 +1,3 @@
-// What a drain sends to an engine, step by step, and how it ends: as asked, stopped in the middle, overtaken by others.
 import { beforeAll, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { made, run, states, taken, three } from '../../../testing/nodes/nodeActionFixture.ts'
@@ -10,7 +9,7 @@ beforeAll(startFastClock)
 
 const draining = { kind: 'node.drain', node: 'node3', scaleUpFirst: true } as const
 
-test('a plain drain is set at once and waits until the node is empty, counting its tasks', async () => {
+test('drains immediately and reports progress until the node is empty', async () => {
   const on = await made({
     nodes: three(),
     services: [rawService('web', 2)],
@@ -32,7 +31,7 @@ test('a plain drain is set at once and waits until the node is empty, counting i
   expect(last.progress).toEqual({ done: 1, total: 1 })
 })
 
-/** One service whose only task is on node3; what is asked for elsewhere starts on node2. */
+/** One service whose only task is on node3. Extra tasks start on node2. */
 async function lonely(): Promise<FakeSwarm> {
   const on = await made({
     nodes: three(),
@@ -49,7 +48,7 @@ async function lonely(): Promise<FakeSwarm> {
   return on
 }
 
-test('with second tasks: pause, one more, drain, one less, each only once', async () => {
+test('pauses, scales up, drains and scales back down, once each', async () => {
   const on = await lonely()
   const accepted = await run(on, draining)
   expect(accepted.commands).toEqual([
@@ -61,11 +60,11 @@ test('with second tasks: pause, one more, drain, one less, each only once', asyn
   const last = await taken(on, accepted)
   expect(states(last)).toEqual([
     'done: Pause node3',
-    'done: Ask for one task more of web',
-    'done: Wait until web runs elsewhere too',
+    'done: Scale up web by one task',
+    'done: Wait until web also runs on another node',
     'done: Drain node3',
     'done: Wait until node3 is empty',
-    'done: Take the second task of web back',
+    'done: Scale web back down',
   ])
   expect(last.state).toBe('converged')
   expect(on.changes()).toEqual([
@@ -77,7 +76,7 @@ test('with second tasks: pause, one more, drain, one less, each only once', asyn
   expect(on.services.get('id-web')?.Spec).toEqual(rawService('web', 1).Spec)
 })
 
-test('an answer that was lost does not raise a service twice', async () => {
+test('does not scale up twice after a lost response', async () => {
   const on = await lonely()
   const accepted = await run(on, draining)
   let isLost = true
@@ -95,7 +94,7 @@ test('an answer that was lost does not raise a service twice', async () => {
     },
   }
   on.intercept = ({ method, path }) => {
-    // Carried out, but whoever asked never hears of it.
+    // The update is applied, but the caller gets an error.
     if (method !== 'POST' || path !== '/services/id-web/update' || on.changes().length !== 2) return undefined
     const service = on.services.get('id-web')
     if (service !== undefined) service.Spec.Mode.Replicated.Replicas = 2
@@ -109,12 +108,12 @@ test('an answer that was lost does not raise a service twice', async () => {
   })
   expect(seen[1]).toMatch(/^Waiting for the cluster: The swarm has no leader/)
   expect(isLost).toBe(false)
-  expect(seen).toContain('Ask for one task more of web: web from 1 to 2')
+  expect(seen).toContain('Scale up web by one task: web from 1 to 2')
   expect(last.state).toBe('stopped')
   expect(on.services.get('id-web')?.Spec.Mode.Replicated.Replicas).toBe(1)
 })
 
-test('what others scaled meanwhile is left as they want it', async () => {
+test('keeps a replica count that someone else set during the drain', async () => {
   const on = await lonely()
   const accepted = await run(on, draining)
   const last = await taken(on, accepted, ({ steps }) => {
@@ -125,13 +124,13 @@ test('what others scaled meanwhile is left as they want it', async () => {
   })
   expect(last.steps.at(-1)).toMatchObject({
     state: 'skipped',
-    detail: 'web was changed by others meanwhile and left so',
+    detail: 'Skipped web, which someone else has changed',
   })
   expect(last.state).toBe('converged')
   expect(on.services.get('id-web')?.Spec.Mode.Replicated.Replicas).toBe(5)
 })
 
-test('stopped while the second task is awaited: it is taken back, the rest is not begun', async () => {
+test('scales back down and skips the drain if stopped while waiting for the extra task', async () => {
   const on = await lonely()
   const accepted = await run(on, draining)
   const last = await taken(on, accepted, ({ steps }, stop) => {
@@ -140,17 +139,17 @@ test('stopped while the second task is awaited: it is taken back, the rest is no
   expect(last).toMatchObject({ state: 'stopped', detail: 'Stopped. node3 is paused' })
   expect(states(last)).toEqual([
     'done: Pause node3',
-    'done: Ask for one task more of web',
-    'skipped: Wait until web runs elsewhere too',
+    'done: Scale up web by one task',
+    'skipped: Wait until web also runs on another node',
     'skipped: Drain node3',
     'skipped: Wait until node3 is empty',
-    'done: Take the second task of web back',
+    'done: Scale web back down',
   ])
   expect(on.services.get('id-web')?.Spec.Mode.Replicated.Replicas).toBe(1)
   expect(on.nodes.get('id-node3')?.Spec.Availability).toBe('pause')
 })
 
-test('someone who activates the node meanwhile, or removes it, is not overruled', async () => {
+test('gives up if someone else activates or removes the node', async () => {
   const on = await lonely()
   const accepted = await run(on, draining)
   const last = await taken(on, accepted, ({ steps }) => {

@@ -1,4 +1,4 @@
-// Drain and wait until the node is empty; where asked for, with a second task elsewhere first, so that nothing has a gap.
+// Drains a node and waits until it is empty. Can start extra tasks on other nodes first to avoid downtime.
 import { AppError } from '../../../shared/errors.ts'
 import { followDrain } from '../../core/actions/followDrain.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -19,8 +19,8 @@ import { othersClosed } from './othersClosed.ts'
 import { secondTasks } from './secondTasks.ts'
 
 /**
- * POST /nodes/{id}/update at once: `drain`, or `pause` until those that are drained with it are closed too, and while second
- * tasks start. Errors: `engine.conflict` where the availability is another than `from` by now.
+ * Sets the node to `drain` immediately, or to `pause` while extra tasks start and until the other nodes being
+ * drained stop accepting tasks. Errors: `engine.conflict` if the availability no longer matches `from`.
  */
 export async function drainNode(
   engine: Engine,
@@ -43,12 +43,12 @@ export async function drainNode(
     ? [
         already(
           `Drain ${hostname}`,
-          was === 'drain' ? 'It was set to drain before' : 'It takes no new tasks',
+          was === 'drain' ? 'It was already set to drain' : 'It accepts no new tasks',
         ),
         waiting(node, plan, at),
       ]
     : [
-        already(`Pause ${hostname}`, 'Nothing new is placed there'),
+        already(`Pause ${hostname}`, 'It accepts no new tasks'),
         ...(together.size === 0 ? [] : [othersClosed(together)]),
         ...(second?.before ?? []),
         draining(node, at),
@@ -63,9 +63,9 @@ export async function drainNode(
     target: { kind: 'node', id, name: hostname },
     follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
     warnings: action.scaleUpFirst
-      ? plan.leftOut.map(({ name, why }) => `${name} gets no second task first: ${why}`)
+      ? plan.leftOut.map(({ name, why }) => `${name} is not scaled up first: ${why}`)
       : [],
-    // Without `from`: it holds whether it ended paused or drained.
+    // Omits `from`, so that undo works whether the node ended up paused or drained.
     undo: was === 'drain' ? null : { kind: 'node.availability', node: id, availability: was },
     action: { ...action, node: hostname, from: was },
     commands: drainCommands(nodeInCommands(node, scene.nodes.values()), scaleUps),
@@ -94,18 +94,18 @@ export function unpauseOnQuit(node: SwarmNode): Pick<Accepted, 'leftovers' | 're
   }
 }
 
-/** What the node is at present, as a clause. */
+/** Shared by the steps of a drain or removal. `summary` describes the node's current state as a clause. */
 export interface Standing {
   now: string
-  /** It could not be told that it is out of the swarm. */
+  /** The leave request could not be sent to the node. */
   untold?: boolean
-  /** Another machine, or the same one as another node, answers in its place. */
+  /** Its address now belongs to another server, or the server rejoined as a new node. */
   replaced?: boolean
-  /** It was a manager before, and is still in the swarm. */
+  /** The node was demoted and is still in the swarm. */
   demoted?: boolean
 }
 
-/** Sets Spec.Availability where it is still `from`. Errors: `engine.conflict`. */
+/** Errors: `engine.conflict` if the availability no longer matches `from`. */
 async function setAvailability(
   engine: Engine,
   { id }: SwarmNode,
@@ -118,7 +118,7 @@ async function setAvailability(
     id,
     (raw) => {
       const now = raw.Spec.Availability ?? 'active'
-      // A first try whose answer was lost may have done it.
+      // An earlier attempt may have succeeded even though its response was lost.
       if (now !== from && now !== availability) {
         throw movedMeanwhile(`The availability of ${hostnameOf(raw)}`, from, now)
       }
@@ -128,7 +128,7 @@ async function setAvailability(
   )
 }
 
-/** What the engine accepted before the steps began. */
+/** Shows a change that Docker accepted before the steps started. */
 const already = (title: string, detail: string): Step => ({
   title,
   async *take() {
@@ -150,12 +150,11 @@ function draining(node: SwarmNode, at: Standing): Step {
         return byOthers(error, node, at)
       }
       at.now = `${node.hostname} is set to drain`
-      return { state: 'done', detail: 'Its tasks leave' }
+      return { state: 'done', detail: 'Its tasks are moving to other nodes' }
     },
   }
 }
 
-/** Until it is empty. */
 export function waiting(node: SwarmNode, { moves }: DrainPlan, at: Standing): Step {
   return {
     title: `Wait until ${node.hostname} is empty`,
@@ -170,7 +169,9 @@ export function waiting(node: SwarmNode, { moves }: DrainPlan, at: Standing): St
         if (ended.progress !== null) yield { detail: ended.detail, progress: ended.progress }
         const waits = withoutPlace(tools)
         const rest =
-          waits.length === 0 ? '' : `; ${listed(waits)} ${waits.length === 1 ? 'waits' : 'wait'} for a place`
+          waits.length === 0
+            ? ''
+            : `; ${listed(waits)} ${waits.length === 1 ? 'is' : 'are'} waiting for a suitable node`
         at.now = `${ended.detail}${rest}`
         return { state: 'done', detail: at.now }
       } catch (error) {
@@ -179,7 +180,7 @@ export function waiting(node: SwarmNode, { moves }: DrainPlan, at: Standing): St
     },
   }
 
-  /** Services that moved from here and have a task that no node takes. */
+  /** Services that left this node and have a task that cannot be scheduled. */
   function withoutPlace(tools: StepTools): string[] {
     const pending = [...tools.state().tasks.values()].filter(
       ({ phase, error }) => phase === 'pending' && error !== null,
@@ -192,7 +193,7 @@ export function waiting(node: SwarmNode, { moves }: DrainPlan, at: Standing): St
   }
 }
 
-/** Others removed the node or set it to something else: not a failure of ours. Throws everything else. */
+/** It is not a failure if someone else removed the node or changed its availability. Rethrows other errors. */
 function byOthers(error: unknown, { hostname }: SwarmNode, at: Standing): Outcome {
   if (!(error instanceof AppError)) throw error
   if (error.code !== 'engine.notFound' && error.code !== 'engine.conflict') throw error

@@ -1,4 +1,4 @@
-// What becomes of the tasks on a node that is drained, and which services can have a second task elsewhere first. Pure.
+// Predicts where the tasks of a drained node go, and which services can be scaled up first.
 import { byName } from '../../../shared/text/byName.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { isJob, type Service } from '../../../shared/model/service.ts'
@@ -22,43 +22,43 @@ import { isLive } from '../services/index.ts'
 export interface DrainScene {
   readonly node: SwarmNode
   readonly nodes: ReadonlyMap<string, SwarmNode>
-  /** Ids of the other nodes that are emptied at the same time. */
+  /** Ids of other nodes drained at the same time. */
   readonly together: ReadonlySet<string>
   readonly services: ReadonlyMap<string, Service>
-  /** The tasks of all services that have not ended. */
+  /** Unfinished tasks of all services. */
   readonly tasks: readonly Task[]
 }
 
 /** One service with tasks on the node. */
 export interface Move {
   readonly service: Service
-  /** How many of its tasks are there. */
+  /** Number of its tasks on the node. */
   readonly tasks: number
   /**
-   * `moves`: others are started elsewhere, as far as there is place. `ends`: none is, since one runs a node, or the service
-   * is not restarted. `finishes`: it is a job, which a drain does not stop.
+   * `moves`: replacements start on other nodes, capacity permitting. `ends`: there are no replacements, because
+   * the service is global or never restarts. `finishes`: the service is a job, which a drain does not stop.
    */
   readonly fate: 'moves' | 'ends' | 'finishes'
-  /** How many of them find a place now. */
+  /** Number of tasks that currently fit on other nodes. */
   readonly placed: number
-  /** The other nodes that may take one now. */
+  /** Other nodes that can currently accept a task. */
   readonly to: readonly SwarmNode[]
-  /** Why those without a place have none; empty where all have one. */
+  /** Why some tasks cannot be placed. Empty if all can. */
   readonly why: string
-  /** What each of the other nodes lacks for them; empty where all have one. */
+  /** Why each other node cannot accept the remaining tasks. Empty if all tasks are placed. */
   readonly refused: readonly Refused[]
-  /** Named volumes whose data is on the node and stays there, while its tasks move. */
+  /** Named volumes whose data stays on the node when the tasks move. */
   readonly leaves: readonly string[]
-  /** The same of paths of the node, which must also be there on the other one. */
+  /** Bind-mounted paths that stay behind. They must also exist on the new node. */
   readonly leavesPaths: readonly string[]
   /**
-   * Every running task of it is on this node: until another runs, nothing does. Where they are on several that are emptied
-   * together, this is so on the first of them only, which sees to it for all.
+   * All running tasks are on this node, so the service is down until a replacement starts. If they are spread
+   * over several nodes drained together, this is true only for the first node, which handles the scale-up.
    */
   readonly alone: boolean
 }
 
-/** A service that gets one task more before the drain, and loses it after. */
+/** A service that gets one extra task for the duration of the drain. */
 export interface ScaleUp {
   readonly id: string
   readonly name: string
@@ -66,27 +66,27 @@ export interface ScaleUp {
   readonly to: number
 }
 
-/** What is the same whichever node is emptied: made once where many are asked about. */
+/** Data that does not depend on the drained node, so it can be built once and reused for many nodes. */
 export interface Ground {
   readonly loads: Map<string, Load>
-  /** How many tasks run or are about to, by node, then by service. */
+  /** Counts of running and starting tasks, by node id and then service id. */
   readonly tasks: ReadonlyMap<string, ReadonlyMap<string, number>>
-  /** The nodes on which tasks of a service run. */
+  /** Ids of the nodes with running tasks, by service id. */
   readonly runsOn: ReadonlyMap<string, ReadonlySet<string | null>>
-  /** The nodes that suit a service, whether they have room or not. */
+  /** Nodes that are eligible for a service, regardless of their current load. */
   readonly suitable: (service: Service) => readonly SwarmNode[]
 }
 
 export interface DrainPlan {
   readonly moves: readonly Move[]
   readonly scaleUps: readonly ScaleUp[]
-  /** Those that have a gap all the same, and why. */
+  /** Services that cannot be scaled up first and will have downtime. */
   readonly leftOut: ReadonlyArray<{ readonly name: string; readonly why: string }>
-  /** Other nodes are emptied at the same time. */
+  /** Other nodes are drained at the same time. */
   readonly several: boolean
 }
 
-/** So many of perhaps a hundred thousand tasks are looked at in one go. */
+/** A cluster can have 100,000 tasks, so they are indexed in batches. */
 const portion = 1_000
 
 export function* groundOf(scene: Pick<DrainScene, 'nodes' | 'tasks' | 'services'>): Work<Ground> {
@@ -113,10 +113,10 @@ export function* groundOf(scene: Pick<DrainScene, 'nodes' | 'tasks' | 'services'
   return { loads, tasks, runsOn, suitable }
 }
 
-/** A node without any load refuses only what it can never take, or one task that is larger than itself. */
+/** Checks the node as if it were empty, so only permanent obstacles and oversized tasks count. */
 const suits = (node: SwarmNode, service: Service): boolean => refusalOf(node, service) === null
 
-/** Computed by what is known now; the scheduler decides when it comes to it. */
+/** A prediction from the current state. Docker's scheduler makes the actual decision. */
 export function* drainPlan(scene: DrainScene): Work<DrainPlan> {
   const { together } = scene
   const moves = yield* movesOf(scene, yield* groundOf(scene))
@@ -137,7 +137,7 @@ export function* drainPlan(scene: DrainScene): Work<DrainPlan> {
   }
 }
 
-/** Where the tasks of each service on the node would go, by name. */
+/** Predicts where each service's tasks on the node would go. Sorted by service name. */
 export function* movesOf(scene: DrainScene, ground: Ground): Work<readonly Move[]> {
   const { node, nodes, together, services } = scene
   const others = [...nodes.values()].filter(({ id }) => id !== node.id && !together.has(id))
@@ -151,19 +151,19 @@ export function* movesOf(scene: DrainScene, ground: Ground): Work<readonly Move[
     }
     return moves
   }
-  // They share the room that is left: what those before this one take is taken.
+  // Nodes drained together share the remaining capacity, so reserve it for the earlier nodes first.
   for (const id of before(scene)) yield* movesFrom(id)
   const moves = yield* movesFrom(node.id)
   room.giveBack()
   return moves.sort((a, b) => byName(a.service.name, b.service.name))
 }
 
-/** Those that are emptied together have one order, the same for whoever of them is asked about. */
+/** Orders nodes drained together by id, so that all their plans agree. */
 const before = ({ node, together }: DrainScene): string[] => [...together].filter((id) => id < node.id).sort()
 
 /**
- * The services that run on this node alone. What becomes of one is told without giving out the tasks of all others, where it
- * has a place elsewhere even if everything from this node went there first.
+ * Plans only the services that run solely on this node. Skips the full simulation for a service that would fit
+ * on another node even if this node's entire load moved there first.
  */
 export function* movesOfAlone(scene: DrainScene, ground: Ground): Work<readonly Move[]> {
   const { node, nodes, services } = scene
@@ -201,7 +201,7 @@ export function* movesOfAlone(scene: DrainScene, ground: Ground): Work<readonly 
   return moves
 }
 
-/** What a node would hold at most, as far as it concerns one service. */
+/** Adds two loads to get a node's worst case. Per-service task counts are kept only for `serviceId`. */
 function together(load: Load | undefined, more: Load, serviceId: string): Load {
   if (load === undefined) return more
   const generic = new Map(load.generic)
@@ -216,7 +216,7 @@ function together(load: Load | undefined, more: Load, serviceId: string): Load {
   }
 }
 
-/** The loads while tasks are given out. */
+/** Tracks node loads while placement is simulated. */
 class Room {
   readonly #loads: Map<string, Load>
   readonly #taken: Array<readonly [Load, Service]> = []
@@ -289,15 +289,15 @@ const leftBehind = (
 })
 
 /**
- * What swarmkit does with the tasks of a drained node. Its jobs orchestrator takes no notice of a drain; it only looks at the
- * nodes of a global job again whenever a task of that ends.
+ * Mirrors what SwarmKit does with the tasks of a drained node. Its jobs orchestrator ignores drains, and only
+ * rechecks the nodes of a global job when one of the job's tasks finishes.
  */
 function fateOf({ mode, restart }: Service): Move['fate'] {
   if (isJob({ mode })) return 'finishes'
   return mode.kind === 'global' || restart === 'none' ? 'ends' : 'moves'
 }
 
-/** Of the nodes that take tasks at all, what stands in the way on each. */
+/** Lists the obstacles on the nodes that are ready and active. */
 function whyNowhere(refused: readonly Refused[], constraints: readonly string[]): string {
   const open = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
   if (open.length === 0) return 'No other node is ready and active.'
@@ -305,16 +305,16 @@ function whyNowhere(refused: readonly Refused[], constraints: readonly string[])
     return `No other node that is ready and active meets ${listed(constraints)}.`
   }
   const clauses = open.filter(({ obstacle }) => obstacle !== 'constraints').map(({ why }) => why)
-  return `${(clauses.length > 3 ? [...clauses.slice(0, 2), 'others lack it too'] : clauses).join('; ')}.`
+  return `${(clauses.length > 3 ? [...clauses.slice(0, 2), 'the other nodes are also unsuitable'] : clauses).join('; ')}.`
 }
 
-/** Why a second task must not run beside the first; null where it may. */
+/** Returns why a second task must not run alongside the first, or null if it is safe. */
 function noSecond({ service }: Move): string | null {
   if (service.restart === 'none') return 'its restart condition is none'
   const ports = hostPortsOf(service)
-  if (ports.length > 0) return `it publishes ${listed(ports)} on the node itself`
+  if (ports.length > 0) return `it publishes ${listed(ports)} in host mode`
   const { written } = service.data
-  if (written.length > 0) return `two would write to ${listed(written)} at once`
-  if (service.health === 'updating' || service.health === 'rollingBack') return 'its update is under way'
+  if (written.length > 0) return `two tasks would write to ${listed(written)} at once`
+  if (service.health === 'updating' || service.health === 'rollingBack') return 'its update is in progress'
   return service.health === 'paused' ? 'its update is paused' : null
 }

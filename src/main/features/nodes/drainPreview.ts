@@ -1,4 +1,3 @@
-// What a drain that waits would do.
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -13,7 +12,7 @@ import type { PreviewBody } from '../../core/actions/define.ts'
 
 export type DrainAction = ActionOf<'node.drain'>
 
-/** Errors: `engine.conflict` where the availability is another than `from` by now. */
+/** Errors: `engine.conflict` if the availability no longer matches `from`. */
 export function* drainPreview({ from, scaleUpFirst }: DrainAction, scene: DrainScene): Work<PreviewBody> {
   const { node } = scene
   const { hostname } = node
@@ -35,11 +34,11 @@ export function* drainPreview({ from, scaleUpFirst }: DrainAction, scene: DrainS
       ...common,
       consequences: [
         here === 0
-          ? consequence('idle', 'Nothing changes.', `${hostname} is drained already.`)
+          ? consequence('idle', 'Nothing changes.', `${hostname} is already drained.`)
           : consequence(
               'hold',
-              `${counted(here, 'task')} ${here === 1 ? 'has' : 'have'} yet to leave.`,
-              `${hostname} is set to drain already; this waits until it is empty.`,
+              `${counted(here, 'task')} ${here === 1 ? 'is' : 'are'} still on the node.`,
+              `${hostname} is already set to drain. Swarmdeck waits until it is empty.`,
             ),
       ],
       note: 'Can be undone with Activate.',
@@ -51,7 +50,7 @@ export function* drainPreview({ from, scaleUpFirst }: DrainAction, scene: DrainS
       ...emptying(node, plan, scaleUpFirst),
       ...lastActive(scene, scene.together),
       ...managerStays(node),
-      consequence('hold', 'It takes no new ones until it is activated.'),
+      consequence('hold', 'It accepts no new tasks until it is activated.'),
     ],
     note: 'Can be undone with Activate; tasks that moved stay where they are.',
   }
@@ -63,7 +62,6 @@ export function refuseMoved({ hostname, availability }: SwarmNode, from: DrainAc
   }
 }
 
-/** The commands that do the same. @param node as commands call it */
 export function drainCommands(node: string, scaleUps: DrainPlan['scaleUps']): string[] {
   const set = (availability: string): string =>
     shellLine(['docker', 'node', 'update', '--availability', availability, node])

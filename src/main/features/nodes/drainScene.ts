@@ -1,4 +1,5 @@
-// Reads what a drain is planned from: nodes and services afresh, the tasks concerned afresh, the rest from the live picture.
+// Reads the input for a drain plan. Nodes, services and affected tasks come straight from Docker; other tasks
+// come from the cached cluster state.
 import type { Engine } from '../../core/docker/engine.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -11,10 +12,7 @@ import type { DrainScene } from './drainPlan.ts'
 import type { DrainAction } from './drainPreview.ts'
 import type { RemoveAction } from './removePlan.ts'
 
-/**
- * GET /nodes, /services, and /tasks of the services on that node. One of the others that has left the list meanwhile is none
- * of them any more. Errors: `engine.notFound`.
- */
+/** Ignores nodes in `together` that are no longer in the swarm. Errors: `engine.notFound`. */
 export async function readDrainScene(
   engine: Engine,
   state: ClusterState,
@@ -28,7 +26,7 @@ export async function readDrainScene(
   ])
   const nodes = new Map(all.map((each) => [each.id, each]))
   const names = { service: () => undefined, nodeName: () => node.hostname }
-  // Of a job's tasks it is wanted that they complete.
+  // The desired state of a job's tasks is `complete`.
   const wanted = { node: [node.id], 'desired-state': ['running', 'complete'] }
   const now = liveTasks(await readTasks(engine, wanted, names, signal))
   const seen = [...state.tasks.values()]

@@ -1,17 +1,17 @@
-// What emptying a node means, in words: shared by drain and removal. Pure.
+// Describes the effects of draining a node, for the drain and removal previews.
 import type { Consequence, ServicePlace } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 import type { DrainPlan, Move } from './drainPlan.ts'
 
-/** @param scaleUpFirst null where that is not offered, as with a removal, which says itself which volumes stay */
+/** @param scaleUpFirst null for a removal, which has no such option and lists the local volumes itself */
 export function emptying(
   { hostname }: SwarmNode,
   plan: DrainPlan,
   scaleUpFirst: boolean | null,
 ): Consequence[] {
   const { moves } = plan
-  if (moves.length === 0) return [consequence('idle', `No task runs on ${hostname}.`)]
+  if (moves.length === 0) return [consequence('idle', `No tasks are running on ${hostname}.`)]
   const volumes = inThem(moves, ({ leaves }) => leaves)
   const paths = inThem(moves, ({ leavesPaths }) => leavesPaths)
   return [
@@ -25,7 +25,7 @@ export function emptying(
           consequence(
             'warn',
             `Local volumes stay on ${hostname}.`,
-            `${listed(volumes)}: the task finds an empty one elsewhere.`,
+            `${listed(volumes)}: the task starts with an empty volume on the new node.`,
           ),
         ]
       : []),
@@ -42,11 +42,11 @@ export function emptying(
   ]
 }
 
-/** Its tasks end for good, though they are not global. */
+/** A replicated service whose tasks are not replaced. */
 const isOver = ({ fate, service }: Move): boolean => fate === 'ends' && service.mode.kind === 'replicated'
 const count = (moves: readonly Move[]): number => moves.reduce((sum, { tasks }) => sum + tasks, 0)
 const names = (moves: readonly Move[]): string => listed(moves.map(({ service }) => service.name))
-/** As in `cache of web`. */
+/** Returns entries such as `cache of web`. */
 const inThem = (moves: readonly Move[], what: (move: Move) => readonly string[]): string[] =>
   moves.flatMap((move) => what(move).map((each) => `${each} of ${move.service.name}`))
 
@@ -62,7 +62,7 @@ function moving(moves: readonly Move[]): Consequence[] {
 function homeless({ service, tasks, placed, why }: Move): Consequence {
   const without = tasks - placed
   const which = placed > 0 ? `${without} of ${tasks} tasks` : tasks === 1 ? 'its task' : `${tasks} tasks`
-  return consequence('bad', `${service.name} has no other place for ${which}.`, why)
+  return consequence('bad', `${service.name} has no other node for ${which}.`, why)
 }
 
 function ending(moves: readonly Move[]): Consequence[] {
@@ -71,8 +71,8 @@ function ending(moves: readonly Move[]): Consequence[] {
   return [
     consequence(
       'hold',
-      `${counted(all, 'global task')} ${all === 1 ? 'ends' : 'end'} there.`,
-      `${names(moves)}: one runs on each node, so none moves.`,
+      `${counted(all, 'global task')} ${all === 1 ? 'stops' : 'stop'}.`,
+      `${names(moves)}: global services run one task per node, so their tasks do not move.`,
     ),
   ]
 }
@@ -83,7 +83,7 @@ function over(moves: readonly Move[]): Consequence[] {
   return [
     consequence(
       'warn',
-      `${counted(all, 'task')} ${all === 1 ? 'ends and is' : 'end and are'} not started again.`,
+      `${counted(all, 'task')} ${all === 1 ? 'stops and is' : 'stop and are'} not restarted.`,
       `${names(moves)}: the restart condition is none.`,
     ),
   ]
@@ -96,8 +96,8 @@ function finishing(moves: readonly Move[]): Consequence[] {
   return [
     consequence(
       'hold',
-      `${counted(all, 'job task')} ${all === 1 ? 'runs to its end' : 'run to their end'} here.`,
-      `The drain waits for ${names(moves)}.${global.length === 0 ? '' : ` Swarm stops ${names(global)} here as soon as another of its tasks ends.`}`,
+      `${counted(all, 'job task')} ${all === 1 ? 'runs' : 'run'} to completion on this node.`,
+      `The drain waits for ${names(moves)}.${global.length === 0 ? '' : ` Swarm stops ${names(global)} on this node as soon as any of its other tasks finishes.`}`,
     ),
   ]
 }
@@ -114,7 +114,7 @@ function gaps({ moves, scaleUps, leftOut, several }: DrainPlan, scaleUpFirst: bo
       consequence(
         'warn',
         `${listed(all)} will be down briefly.`,
-        `All ${all.length === 1 ? 'its' : 'their'} tasks are ${several ? 'on these nodes' : 'here'}, and stop before others start.${way}`,
+        `All ${all.length === 1 ? 'its' : 'their'} tasks are ${several ? 'on these nodes' : 'on this node'} and stop before their replacements start.${way}`,
       ),
     ]
   }
@@ -125,16 +125,15 @@ function gaps({ moves, scaleUps, leftOut, several }: DrainPlan, scaleUpFirst: bo
           consequence(
             'ok',
             `${listed(scaleUps.map(({ name }) => name))} ${scaleUps.length === 1 ? 'stays' : 'stay'} up.`,
-            `${scaleUps.length === 1 ? 'It gets' : 'Each gets'} one task more elsewhere before the drain, and loses it after.`,
+            `${scaleUps.length === 1 ? 'It gets' : 'Each gets'} an extra task on another node until the drain is complete.`,
           ),
         ]),
     ...lacking.map(({ name, why }) =>
-      consequence('warn', `${name} will still be down briefly.`, `No second task first: ${why}.`),
+      consequence('warn', `${name} will still be down briefly.`, `It cannot run a second task: ${why}.`),
     ),
   ]
 }
 
-/** One line a service, for the table. */
 export const placesOf = ({ moves }: DrainPlan): ServicePlace[] =>
   moves.map((move) => ({
     service: move.service.name,
@@ -153,7 +152,8 @@ export const placesOf = ({ moves }: DrainPlan): ServicePlace[] =>
 
 function noteOf(move: Move): string {
   if (move.fate === 'finishes') return 'The drain waits for it.'
-  if (move.fate === 'ends') return isOver(move) ? 'It is not started again.' : 'One runs on each node.'
+  if (move.fate === 'ends')
+    return isOver(move) ? 'It is not restarted.' : 'Global service: one task per node.'
   const left = [...move.leaves, ...move.leavesPaths]
   if (move.why !== '' || left.length === 0) return move.why
   return `${listed(left)} ${left.length === 1 ? 'stays' : 'stay'} behind.`

@@ -1,9 +1,9 @@
-// Follows several services at once until each of them has converged, or one cannot.
+// Follows several services until all have converged or one fails.
 import { followService } from '../../core/actions/followService.ts'
 import type { Follower, Sighting } from '../../core/actions/sighting.ts'
 import { listed } from '../../core/actions/consequence.ts'
 
-/** One that others changed or removed meanwhile counts as ended: it is no longer what was asked for. */
+/** Stops waiting for a service if someone else changes or removes it. */
 export function followAll(services: ReadonlyArray<{ readonly id: string; readonly name: string }>): Follower {
   const open = new Map(services.map((each) => [each, followService(each.id, false)]))
   const runs: string[] = []
@@ -40,7 +40,7 @@ export function followAll(services: ReadonlyArray<{ readonly id: string; readonl
       const detail =
         runs.length === 0
           ? 'Nothing is left to wait for'
-          : `${listed(runs)} ${runs.length === 1 ? 'runs' : 'run'} as asked`
+          : `${listed(runs)} ${runs.length === 1 ? 'is' : 'are'} running`
       return { state: 'converged', progress: progress(), detail, log }
 
       function progress(): NonNullable<Sighting['progress']> {

@@ -1,4 +1,4 @@
-// Nodes, read afresh each time, and the links to them. What is set for a link is written to the audit log.
+// Node reads are not cached. Changes to a node's connection settings are written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
@@ -62,17 +62,17 @@ export function nodesHandlers(parts: NodesParts): Handlers['nodes'] {
       links.answer(connectionId, node, askId, answers),
     setLink: async ({ connectionId, node, endpoint }, { signal, caller }) => {
       const link = await links.set(connectionId, node, endpoint, signal)
-      record(caller, connectionId, 'node.setLink', link, `reached by ${link.address}`)
+      record(caller, connectionId, 'node.setLink', link, `set route to ${link.address}`)
       return link
     },
     setLogin: async ({ connectionId, node, login }, { signal, caller }) => {
       const link = await links.setLogin(connectionId, node, login, signal)
-      record(caller, connectionId, 'node.setLink', link, `reached by ${link.address}`)
+      record(caller, connectionId, 'node.setLink', link, `set route to ${link.address}`)
       return link
     },
     clearLink: async ({ connectionId, node }, { caller }) => {
       const link = await links.clear(connectionId, node)
-      record(caller, connectionId, 'node.clearLink', link, 'forgot its own way')
+      record(caller, connectionId, 'node.clearLink', link, 'removed custom route')
       return link
     },
   }

@@ -1,4 +1,4 @@
-// A leader that is demoted as part of a step, while another manager is not at rest.
+// Demoting the leader from within a step while another manager is still catching up.
 import { afterEach, expect, test, vi } from 'vitest'
 import { insistOnRole } from './changeRole.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
@@ -13,7 +13,7 @@ afterEach(async () => {
 const demoting = (on: FakeSwarm) =>
   insistOnRole(on.tools, { id: 'id-node1', hostname: 'node1' }, 'worker', false, new AbortController().signal)
 
-/** Demotes node1, which leads, with the clock running fast but slow enough for the stand-in to answer in time. */
+/** Demotes node1 on a fast clock that still leaves the fake engine enough time to respond. */
 async function demoted(on: FakeSwarm): Promise<{ readonly said: string[]; readonly seconds: number }> {
   vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] })
   const began = Date.now()
@@ -34,7 +34,7 @@ async function demoted(on: FakeSwarm): Promise<{ readonly said: string[]; readon
   return { said: [...new Set(said)], seconds: (Date.now() - began) / 1000 }
 }
 
-test('waits no longer than 45 s for a manager that something goes on changing, and never calls the engine silent', async () => {
+test('waits at most 45 s for a manager that keeps changing, without reporting Docker as unresponsive', async () => {
   const on = await fakeSwarm({ nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager')] })
   swarm = on
   on.intercept = () => {
@@ -42,13 +42,13 @@ test('waits no longer than 45 s for a manager that something goes on changing, a
     if (other !== undefined) other.UpdatedAt = new Date().toISOString()
   }
   const { said, seconds } = await demoted(on)
-  expect(said).toEqual(['Waiting until a manager that has just come knows the others'])
+  expect(said).toEqual(['Waiting for a new or restarted manager to catch up'])
   expect(seconds).toBeGreaterThan(45)
   expect(seconds).toBeLessThan(60)
   expect(on.changes()).toEqual(['POST /nodes/id-node1/update'])
 })
 
-test('is refused at once where it would break the quorum', async () => {
+test('fails immediately if the demotion would break the quorum', async () => {
   const on = await fakeSwarm({
     nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager'), rawNode('node3', 'manager')],
   })

@@ -1,4 +1,4 @@
-// What changing a node's labels would do: which services may come, and which must go.
+// Previews a label change: which services become eligible for the node, and which have to leave it.
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -30,7 +30,7 @@ export function labelsPreview(
     confirm: `Change labels of ${node.hostname}`,
     destructive: effects.some(({ tone }) => tone === 'bad'),
     typedName: null,
-    note: touched.size === 0 ? null : 'Can be undone by setting the labels back.',
+    note: touched.size === 0 ? null : 'Can be undone by restoring the previous labels.',
   }
 
   function effectsOn(next: SwarmNode): Consequence[] {
@@ -49,25 +49,25 @@ export function labelsPreview(
     if (did && !will && here > 0) {
       return consequence(
         'bad',
-        `${service.name} leaves: ${counted(here, 'task')} ${here === 1 ? 'stops' : 'stop'} there.`,
+        `${service.name} leaves this node: ${counted(here, 'task')} ${here === 1 ? 'stops' : 'stop'}.`,
         `${node.hostname} no longer meets ${rules}.`,
       )
     }
     if (did && !will)
-      return consequence('warn', `${service.name} can no longer run there.`, `It asks for ${rules}.`)
+      return consequence('warn', `${service.name} can no longer run there.`, `It requires ${rules}.`)
     if (!did && will) {
       return service.mode.kind === 'global'
         ? consequence('busy', `${service.name} starts a task there.`, `${node.hostname} now meets ${rules}.`)
         : consequence(
             'ok',
-            `${service.name} may run there.`,
-            `${node.hostname} now meets ${rules}; what runs elsewhere stays.`,
+            `${service.name} can now run there.`,
+            `${node.hostname} now meets ${rules}. Existing tasks do not move.`,
           )
     }
     return consequence(
       'idle',
-      `${service.name} asks for ${rules}.`,
-      will ? 'It may run there as before.' : 'It cannot run there, as before.',
+      `${service.name} requires ${rules}.`,
+      will ? 'It can still run there.' : 'It still cannot run there.',
     )
   }
 }

@@ -1,4 +1,3 @@
-// What a node's failure would mean, and what depends on one node alone.
 import { expect, test } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -29,7 +28,7 @@ const failureOf = (name: string, seen: ReturnType<typeof picture>) => {
 const said = (name: string, seen: ReturnType<typeof picture>) =>
   failureOf(name, seen).findings.map(({ tone, text }) => `${tone}: ${text}`)
 
-test('a pinned database stays down, with its data out of reach; what other nodes can take goes on there', () => {
+test('a pinned database stays down while other services move to other nodes', () => {
   const ssd = [...three, nodeOf('node4', { labels: { disk: 'ssd' } }), nodeOf('node5')]
   const seen = picture(
     [
@@ -51,16 +50,16 @@ test('a pinned database stays down, with its data out of reach; what other nodes
     'bad: db stays down until node4 is back.',
     'bad: Data on node4 has no backup.',
     'warn: web is down until Docker starts it on another node.',
-    'ok: 1 task starts on other nodes, which have room.',
+    'ok: 1 task starts on other nodes, which have enough capacity.',
   ])
   expect(failureOf('node4', seen).findings[0]).toMatchObject({
     detail: 'Its data in pg is on node4 only. Only node4 meets node.labels.disk==ssd.',
     remedies: [
-      'Keep this data on a share that other nodes reach, or let the application replicate it.',
+      'Store this data on a share that other nodes can access, or have the application replicate it.',
       'Add the label disk=ssd to a second node.',
     ],
   })
-  expect(said('node5', seen)).toEqual(['ok: 1 task starts on other nodes, which have room.'])
+  expect(said('node5', seen)).toEqual(['ok: 1 task starts on other nodes, which have enough capacity.'])
   expect(said('node1', seen)).toEqual(['ok: The other 2 managers keep the swarm working.'])
 })
 
@@ -74,7 +73,7 @@ test('an app whose image only one node has needs another deploy, not a label', (
   })
 })
 
-test('without a quorum nothing starts elsewhere, however much room there is', () => {
+test('nothing is rescheduled without a quorum, even with free capacity', () => {
   const seen = picture(
     [serviceOf('web'), serviceOf('api', replicas(2))],
     [taskOf('web.1', 'node1'), taskOf('api.1', 'node1'), taskOf('api.2', 'node4')],
@@ -90,12 +89,12 @@ test('without a quorum nothing starts elsewhere, however much room there is', ()
     'bad: 1 service stays down until node1 is back.',
   ])
   expect(failureOf('node1', seen).findings[0]?.remedies).toEqual([
-    'Promote 2 workers to manager: of 3 managers, one may fail.',
+    'Promote 2 workers to manager. With 3 managers, the swarm tolerates one failure.',
   ])
   expect(failureOf('node4', seen).quorumLost).toBe(false)
 })
 
-test('what the others have no room for is told with how much is missing', () => {
+test('reports the shortfall if the other nodes lack capacity', () => {
   const big = asking({ Resources: { Reservations: { MemoryBytes: 10 * 2 ** 30 } } })
   const tasks = [1, 2, 3, 4, 5].map((at) => taskOf(`big.${at}`, `node${at}`))
   const seen = picture([serviceOf('big', { ...replicas(5), ...big })], tasks)
@@ -106,7 +105,7 @@ test('what the others have no room for is told with how much is missing', () => 
   })
 })
 
-test('jobs stop halfway, and a port on the node itself goes silent', () => {
+test('reports interrupted jobs and unavailable host-mode ports', () => {
   const seen = picture(
     [
       serviceOf('backup', { mode: { kind: 'replicated-job', total: 3, concurrent: 1 } }),
@@ -116,11 +115,11 @@ test('jobs stop halfway, and a port on the node itself goes silent', () => {
   )
   expect(said('node4', seen)).toEqual([
     'warn: 1 job stops halfway.',
-    'idle: node4.lab no longer answers on 80/tcp.',
+    'idle: node4.lab no longer responds on 80/tcp.',
   ])
 })
 
-test('each single point of failure says what removes it, the lasting ones first', async () => {
+test('lists single points of failure with their fixes, lasting outages first', async () => {
   const nodes = [...three, nodeOf('node4', { labels: { disk: 'ssd' } }), nodeOf('node5')]
   const seen = picture(
     [
@@ -160,30 +159,30 @@ test('each single point of failure says what removes it, the lasting ones first'
 
 test.each([
   ['one', [manager('node1')], 'node1 is the only manager'],
-  ['two', [manager('node1'), manager('node2')], 'none of the 2 managers may fail'],
+  ['two', [manager('node1'), manager('node2')], 'the swarm cannot tolerate losing any of its 2 managers'],
   ['three', three, undefined],
   [
     'three, one of them down',
     [manager('node1'), manager('node2'), manager('node3', { state: 'down' })],
-    'only 2 of 3 managers answer, and none of them may fail',
+    'only 2 of 3 managers are available, and the swarm cannot tolerate losing another',
   ],
   ['four', [...three, manager('node6')], undefined],
-])('of managers: %s', async (_, managers, text) => {
+])('checks the fault tolerance of the managers: %s', async (_, managers, text) => {
   const [first] = await singlePoints(picture([], [], [...managers, ...workers]))
   expect(first?.text).toBe(text)
 })
 
-test('beside the only manager, a service is down until that node is back', async () => {
+test('a service on the only manager stays down until the node is back', async () => {
   const seen = picture([serviceOf('web')], [taskOf('web.1', 'node1')], [manager('node1'), ...workers])
   const [, web] = await singlePoints(seen)
   expect(web).toMatchObject({ outcome: 'down', causes: [{ kind: 'oneReplica' }] })
-  expect(web?.effect).toMatch(/^If node1 fails, it is down until the node is back: no majority/)
+  expect(web?.effect).toMatch(/^If node1 fails, it is down until the node is back: without a quorum/)
 })
 
-test('a swarm of one node has one point for everything on it', async () => {
+test('reports a single-node swarm once instead of once per service', async () => {
   const seen = picture([serviceOf('web')], [taskOf('web.1', 'node1')], [manager('node1')])
   expect((await singlePoints(seen)).map(({ text }) => text)).toEqual([
     'node1 is the only manager',
-    'node1 is the only node that takes tasks',
+    'node1 is the only node that accepts tasks',
   ])
 })

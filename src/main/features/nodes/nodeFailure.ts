@@ -1,4 +1,4 @@
-// What would happen if a node failed now, as findings in words: over the live picture, without asking any node. Pure.
+// Predicts what would happen if a node failed now. Uses only the cluster state and contacts no node.
 import type { FailureFinding, NodeFailure } from '../../../shared/model/failure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
@@ -26,7 +26,6 @@ const sceneOf = ({ nodes, services, tasks }: Picture, node: SwarmNode): DrainSce
   together: new Set(),
 })
 
-/** @param node whose failure is asked about */
 export function* nodeFailure(picture: Picture, node: SwarmNode): Work<NodeFailure> {
   const { nodes } = picture
   const scene = sceneOf(picture, node)
@@ -67,7 +66,7 @@ export function* nodeFailure(picture: Picture, node: SwarmNode): Work<NodeFailur
     data,
     findings:
       findings.length === 0
-        ? [finding('ok', 'No service would notice.', `No task runs on ${nameOf(node)}.`)]
+        ? [finding('ok', 'No service would be affected.', `No tasks are running on ${nameOf(node)}.`)]
         : findings.sort((a, b) => order.indexOf(a.tone) - order.indexOf(b.tone)),
   }
 }
@@ -91,8 +90,8 @@ function quorumFindings(nodes: Picture['nodes'], node: SwarmNode, quorumLost: bo
         'bad',
         'The swarm loses its quorum.',
         left === 0
-          ? 'No manager is left: nothing can be changed, and no task starts on another node.'
-          : `${left} of ${managers} managers ${left === 1 ? 'answers' : 'answer'} and ${needed} are needed: nothing can be changed, and no task starts on another node.`,
+          ? 'With no manager left, the swarm cannot be changed and no tasks are rescheduled.'
+          : `Only ${left} of ${managers} managers ${left === 1 ? 'remains' : 'remain'}, but ${needed} are needed. The swarm cannot be changed and no tasks are rescheduled.`,
         { remedies: [managersRemedy(nodes)] },
       ),
     ]
@@ -103,7 +102,7 @@ function quorumFindings(nodes: Picture['nodes'], node: SwarmNode, quorumLost: bo
         finding(
           'ok',
           `The other ${counted(left, 'manager')} ${left === 1 ? 'keeps' : 'keep'} the swarm working.`,
-          'No further manager may fail then.',
+          'One more manager failure would break the quorum.',
         ),
       ]
     : [finding('ok', `The other ${left} managers keep the swarm working.`)]
@@ -133,7 +132,7 @@ function downFindings(down: readonly Loss[], scene: DrainScene, quorumLost: bool
 
 function fewerFindings(fewer: readonly Loss[], scene: DrainScene, quorumLost: boolean): FailureFinding[] {
   if (quorumLost && fewer.length > 0) {
-    const text = `${counted(fewer.length, 'service')} ${fewer.length === 1 ? 'goes' : 'go'} on with fewer replicas.`
+    const text = `${counted(fewer.length, 'service')} ${fewer.length === 1 ? 'keeps' : 'keep'} running with fewer replicas.`
     return [finding('warn', text, `${listed(fewer.map(serviceName), 6)}.`)]
   }
   return fewer.map((loss) => {
@@ -141,7 +140,7 @@ function fewerFindings(fewer: readonly Loss[], scene: DrainScene, quorumLost: bo
     const causes = restart === 'none' ? [] : placementCauses(loss.move, scene.node, loss.move.refused)
     return finding('warn', `${name} runs ${loss.left} of ${desired} replicas.`, loss.move.why, {
       remedies: causes.flatMap(({ kind, remedy }) =>
-        kind === 'constraint' ? ['Let another node meet its constraints.'] : [remedy],
+        kind === 'constraint' ? ['Make another node meet its constraints.'] : [remedy],
       ),
       service: { id, name },
     })
@@ -168,10 +167,10 @@ function interruptedFindings(interrupted: readonly Loss[], scene: DrainScene): F
     finding(
       'warn',
       `${listed(rest.map(serviceName))} ${rest.length === 1 ? 'is' : 'are'} down until Docker starts ${rest.length === 1 ? 'it' : 'them'} on another node.`,
-      'Docker gives a silent node about 15 s before it does.',
+      'Docker waits about 15 s for an unresponsive node before it reschedules tasks.',
       rest.length === 1
         ? { remedies: causes.map(({ remedy }) => remedy), action: causes[0]?.action ?? null }
-        : { remedies: ['Run 2 replicas of each that may run twice.'] },
+        : { remedies: ['Run 2 replicas of each service that supports it.'] },
     ),
   ]
 }
@@ -213,7 +212,7 @@ function dataFindings(
         ]),
     ...(kept === undefined || kept.length === 0
       ? []
-      : [finding('warn', `Data on ${host} is out of reach.`, `${listed(kept, 6)}.`)]),
+      : [finding('warn', `Data on ${host} is unavailable.`, `${listed(kept, 6)}.`)]),
     ...(others === ''
       ? []
       : [
@@ -226,10 +225,10 @@ function dataFindings(
   ]
 }
 
-/** `2026-01-31 10:00 UTC`. */
+/** For example `2026-01-31 10:00 UTC`. */
 const minute = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
 
-/** Docker starts no task of a job again because its node is gone. */
+/** Docker does not reschedule a job's tasks when their node goes down. */
 function jobFindings(moves: readonly Move[]): FailureFinding[] {
   const jobs = moves.filter(({ fate }) => fate === 'finishes').map(({ service }) => service.name)
   if (jobs.length === 0) return []
@@ -237,8 +236,8 @@ function jobFindings(moves: readonly Move[]): FailureFinding[] {
     finding(
       'warn',
       `${counted(jobs.length, 'job')} ${jobs.length === 1 ? 'stops' : 'stop'} halfway.`,
-      `${listed(jobs)}: Docker does not start ${jobs.length === 1 ? 'it' : 'them'} again by itself.`,
-      { remedies: [`Run ${jobs.length === 1 ? 'it' : 'them'} again afterwards.`] },
+      `${listed(jobs)}: Docker does not restart ${jobs.length === 1 ? 'it' : 'them'} automatically.`,
+      { remedies: [`Run ${jobs.length === 1 ? 'it' : 'them'} again afterward.`] },
     ),
   ]
 }
@@ -253,8 +252,8 @@ function portFindings(moves: readonly Move[], node: SwarmNode): FailureFinding[]
   return [
     finding(
       'idle',
-      `${address} no longer answers on ${listed(published.map(({ port }) => port))}.`,
-      `${listed(names)} ${names.length === 1 ? 'publishes' : 'publish'} there on the node itself.`,
+      `${address} no longer responds on ${listed(published.map(({ port }) => port))}.`,
+      `${listed(names)} ${names.length === 1 ? 'publishes' : 'publish'} ports in host mode.`,
       { remedies: ['Point clients at several nodes, or at a load balancer.'] },
     ),
   ]
@@ -268,8 +267,8 @@ function movingFindings(losses: readonly Loss[], quorumLost: boolean): FailureFi
   return [
     finding(
       'ok',
-      `${counted(tasks, 'task')} ${tasks === 1 ? 'starts' : 'start'} on other nodes, which have room.`,
-      `${listed(moving.map(serviceName), 6)} ${moving.length === 1 ? 'goes' : 'go'} on meanwhile.`,
+      `${counted(tasks, 'task')} ${tasks === 1 ? 'starts' : 'start'} on other nodes, which have enough capacity.`,
+      `${listed(moving.map(serviceName), 6)} ${moving.length === 1 ? 'stays' : 'stay'} available in the meantime.`,
     ),
   ]
 }

@@ -1,9 +1,8 @@
-// What the commands that are shown with an action call its node.
 import { expect, test } from 'vitest'
 import { made, run, three } from '../../../testing/nodes/nodeActionFixture.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 
-test('where two entries have one name, the commands that are told have the id', async () => {
+test('commands use the node id if two nodes share a hostname', async () => {
   const on = await made({ nodes: [...three(), { ...rawNode('node3'), ID: 'id-old' }] })
   for (const input of [
     { kind: 'node.role', node: 'id-node3', role: 'manager', force: true },

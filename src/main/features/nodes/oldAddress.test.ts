@@ -5,8 +5,8 @@ import { oldAddressOf, refuseOldAddress } from './oldAddress.ts'
 const at = (address: string) =>
   manager('node4', { manager: { leader: true, reachability: 'reachable', address } })
 
-describe('the address that a manager tells others', () => {
-  it('is old where it advertises another, on the same port', () => {
+describe('a manager’s Raft address', () => {
+  it('is stale if the advertise address differs, and keeps its port when corrected', () => {
     expect(oldAddressOf(at('10.0.0.12:2378'), '10.0.0.14')).toEqual({
       nodeId: 'id-node4',
       name: 'node4',
@@ -16,14 +16,14 @@ describe('the address that a manager tells others', () => {
     expect(oldAddressOf(at('[fd00::2]:2377'), 'fd00::4')?.now).toBe('[fd00::4]:2377')
   })
 
-  it('is well where the two agree, where it gives none of its own, and on a worker', () => {
+  it('is not stale if the addresses match, if either is unspecified, or on a worker', () => {
     expect(oldAddressOf(at('10.0.0.14:2377'), '10.0.0.14')).toBeNull()
     expect(oldAddressOf(at('0.0.0.0:2377'), '10.0.0.14')).toBeNull()
     expect(oldAddressOf(at('10.0.0.14:2377'), '')).toBeNull()
     expect(oldAddressOf(nodeOf('node4'), '10.0.0.14')).toBeNull()
   })
 
-  it('keeps managers from joining while it is old, with the way out', () => {
+  it('blocks new managers while it is stale, and the error suggests a fix', () => {
     const old = oldAddressOf(at('10.0.0.12:2377'), '10.0.0.14')
     expect(() => refuseOldAddress(old === null ? [] : [old])).toThrow(
       expect.objectContaining({

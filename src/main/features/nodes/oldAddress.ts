@@ -1,5 +1,5 @@
-// A manager's own address is part of the Raft state, and a restore on another machine leaves it as it was: whoever joins is
-// sent to the old one. This finds such managers before one more joins and the majority is lost.
+// A manager's address is part of the Raft state, so after a restore on another server, joining managers are
+// still sent to the old address. This detects the problem before a new manager joins and breaks the quorum.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
@@ -10,12 +10,11 @@ import { readStanding } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 
 const unspecific: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '127.0.0.1', '::1'])
-/** For asking another manager what it advertises; milliseconds. */
 const askMs = 5000
 
 /**
- * What a manager tells others of itself, against what it advertises. Null where the two agree. Pure.
- * @param advertised the host of /info Swarm.NodeAddr on that very manager
+ * Compares a manager's address in Raft with its advertise address. Returns null if they match.
+ * @param advertised Swarm.NodeAddr from that manager's own /info
  */
 export function oldAddressOf(
   { id, hostname, manager }: Pick<SwarmNode, 'id' | 'hostname' | 'manager'>,
@@ -27,8 +26,8 @@ export function oldAddressOf(
 }
 
 /**
- * All managers of that kind: GET /info, GET /nodes. Another manager is asked over its link only where it is heard of from
- * elsewhere than it says; one that cannot be asked passes.
+ * Checks all managers. Another manager is contacted only if its node address differs from its Raft address.
+ * Unreachable managers pass the check.
  */
 export async function oldAddresses(
   engine: Engine,
@@ -49,7 +48,7 @@ export async function oldAddresses(
   )
   return found.filter((each) => each !== null)
 
-  /** Empty where it does not answer. */
+  /** Empty if the node does not respond. */
   async function advertisedBy(id: string): Promise<string> {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(askMs)])
     try {
@@ -61,14 +60,14 @@ export async function oldAddresses(
   }
 }
 
-/** @throws AppError `swarm.oldAddress` where a manager that joins could not reach the others */
+/** @throws AppError `swarm.oldAddress` if a new manager would be unable to reach the others */
 export function refuseOldAddress(old: readonly OldAddress[]): void {
   const [first] = old
   if (first === undefined) return
   const { name, told, now } = first
   throw new AppError(
     'swarm.oldAddress',
-    `${name} tells managers that join its old address, ${hostOf(told)}, instead of ${hostOf(now)}. They would not reach it, and the swarm would lose its majority.`,
+    `${name} still gives new managers its old address, ${hostOf(told)}, instead of ${hostOf(now)}. They would be unable to reach it, and the swarm would lose its quorum.`,
     { details: { forcible: true, nodeId: first.nodeId } },
   )
 }

@@ -1,4 +1,4 @@
-// Before one more manager is made: whether it could reach those that are there.
+// Checks that a new manager would be able to reach the existing ones.
 import type { Engine } from '../../core/docker/engine.ts'
 import { oldAddresses, refuseOldAddress } from './oldAddress.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'

@@ -1,4 +1,3 @@
-// What a demotion leaves of the quorum.
 import { expect, test } from 'vitest'
 import { demotionOf, guardQuorum, quorumOf, spare } from './quorum.ts'
 import { manager, nodeOf } from '../../../testing/services/sceneFixture.ts'
@@ -24,48 +23,48 @@ test.each([
   [3, 2, 1],
   [4, 3, 1],
   [5, 3, 2],
-])('%i managers need %i, so %i may be lost', (count, needed, lost) => {
+])('%i managers need a quorum of %i and tolerate %i failures', (count, needed, lost) => {
   const quorum = quorumOf(managers(count))
   expect(quorum).toEqual({ managers: count, answering: count, needed })
   expect(spare(quorum)).toBe(lost)
 })
 
-test('one of three that all answer may go, and the two that stay are both needed', () => {
+test('allows demoting one of three healthy managers, leaving no fault tolerance', () => {
   expect(refusal(managers(3), 'id-node3')).toBe('')
   expect(spare(demotionOf(managers(3), 'id-node3').after)).toBe(0)
 })
 
-test('while one of three is away, another may not go, but the one that is away may', () => {
+test('with one of three managers down, allows demoting only that one unless forced', () => {
   expect(refusal(managers(3, [3]), 'id-node2')).toBe(
-    'swarm.quorumAtRisk: Demoting it would break the quorum: of the 2 managers that stay 1 answers, and 2 are needed.',
+    'swarm.quorumAtRisk: Demoting it would break the quorum: 1 of the 2 remaining managers is available, but 2 are needed.',
   )
   expect(refusal(managers(3, [3]), 'id-node3')).toBe('')
   expect(refusal(managers(3, [3]), 'id-node2', true)).toBe('')
 })
 
-test('one of two goes where the other answers, and the one that is away never goes by itself', () => {
+test('allows demoting one of two managers only if the other is available', () => {
   expect(refusal(managers(2), 'id-node2')).toBe('')
   expect(refusal(managers(2, [2]), 'id-node1')).toMatch(/^swarm.quorumAtRisk/)
 })
 
-test('the last one stays, whatever is asked', () => {
+test('refuses to demote the last manager, even with force', () => {
   expect(refusal(managers(1), 'id-node1', true)).toBe(
     'swarm.lastManager: Demoting it would leave the swarm without any manager.',
   )
 })
 
-test('a manager whose machine is no longer ready does not count, though it is still called reachable', () => {
+test('does not count a manager that is reachable but not ready', () => {
   const lagging = [manager('node1'), manager('node2'), manager('node3', { state: 'unknown' })]
   expect(quorumOf(lagging).answering).toBe(2)
   expect(refusal(lagging, 'id-node2')).toMatch(/^swarm.quorumAtRisk/)
 })
 
-test('while nobody has reported since the lead moved, none may go: which of them still lives is not known', () => {
+test('refuses a demotion while all states are unknown after a leader change', () => {
   const unsure = ['node1', 'node2', 'node3'].map((name) => manager(name, { state: 'unknown' }))
   expect(refusal(unsure, 'id-node2')).toMatch(/^swarm.quorumAtRisk/)
   expect(refusal(unsure, 'id-node2', true)).toBe('')
 })
 
-test('a worker counts for nothing', () => {
+test('ignores workers', () => {
   expect(demotionOf(managers(1), 'id-worker1')).toMatchObject({ last: false, breaks: false })
 })

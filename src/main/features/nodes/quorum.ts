@@ -1,4 +1,4 @@
-// The managers' quorum before and after one of them stops being one. Pure.
+// Computes the quorum before and after a demotion.
 import { AppError } from '../../../shared/errors.ts'
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -14,22 +14,22 @@ export interface Quorum {
 export interface Demotion {
   readonly before: Quorum
   readonly after: Quorum
-  /** The managers that stay but do not answer. */
+  /** Remaining managers that are not responding. */
   readonly silent: readonly SwarmNode[]
-  /** Nobody would be left: the engine never does this. */
+  /** No manager would remain, which Docker never allows. */
   readonly last: boolean
-  /** Too few of those that stay answer to decide anything. */
+  /** Too few of the remaining managers are available to form a majority. */
   readonly breaks: boolean
 }
 
 /**
- * A manager that lost its power goes on being called reachable for half a minute, while its state is no longer ready:
- * only both together count.
+ * Checks both fields, because a manager that lost power is still reported as reachable for about 30 seconds
+ * while its state is no longer `ready`.
  */
 export const answers = (node: SwarmNode): boolean =>
   node.manager?.reachability === 'reachable' && node.state === 'ready'
 
-/** Surely lost, so that nothing more is lost with it; `unknown` is what all are for a moment after the lead moved. */
+/** `unknown` does not count, because every node is briefly `unknown` after a leader change. */
 const isAway = ({ state, manager }: SwarmNode): boolean =>
   state === 'down' || manager?.reachability === 'unreachable'
 
@@ -42,10 +42,9 @@ export function quorumOf(nodes: Iterable<SwarmNode>): Quorum {
   }
 }
 
-/** How many managers may still be lost. */
+/** How many more managers can fail before the quorum is lost. */
 export const spare = ({ answering, needed }: Quorum): number => answering - needed
 
-/** What the managers are without this node. */
 export function demotionOf(nodes: Iterable<SwarmNode>, id: string): Demotion {
   const all = [...nodes]
   const staying = all.filter((node) => node.id !== id)
@@ -56,18 +55,17 @@ export function demotionOf(nodes: Iterable<SwarmNode>, id: string): Demotion {
     after,
     silent: staying.filter((node) => node.manager !== null && !answers(node)),
     last: leaving !== undefined && after.managers === 0,
-    // Taking away one that does not answer never makes it worse.
+    // Demoting a manager that is already down never makes things worse.
     breaks: leaving !== undefined && !isAway(leaving) && after.managers > 0 && spare(after) < 0,
   }
 }
 
-/** Tells the screen that the same action with `force` goes on past this refusal. */
+/** Error details that tell the interface it can offer to retry with `force`. */
 export const forcible = { forcible: true } as const
 
 /**
- * Throws where the swarm would be left without a quorum. Errors: `swarm.quorumAtRisk` unless `force`;
- * `swarm.lastManager` even so.
- * @param what what is refused, as in `Demoting node2`
+ * Errors: `swarm.quorumAtRisk` unless `force` is set; `swarm.lastManager` even with `force`.
+ * @param operation the subject of the error message, such as `Demoting node2`
  */
 export function guardQuorum(what: string, { after, silent, last, breaks }: Demotion, force: boolean): void {
   if (last) {
@@ -80,12 +78,12 @@ export function guardQuorum(what: string, { after, silent, last, breaks }: Demot
   const isUnsure = silent.every(({ state }) => state === 'unknown')
   throw new AppError(
     'swarm.quorumAtRisk',
-    `${what} would break the quorum: of the ${after.managers} managers that stay ${after.answering} ` +
-      `${after.answering === 1 ? 'answers' : 'answer'}, and ${after.needed} are needed.`,
+    `${what} would break the quorum: ${after.answering} of the ${after.managers} remaining managers ` +
+      `${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed.`,
     {
       hint: isUnsure
-        ? `Wait until ${names} ${silent.length === 1 ? 'has' : 'have'} reported again.`
-        : `Bring ${names} back first, or promote another node. With force the swarm may be left unable to change anything.`,
+        ? `Wait until ${names} ${silent.length === 1 ? 'is' : 'are'} ready again.`
+        : `Bring ${names} back first, or promote another node. Forcing this may leave the swarm unable to accept any changes.`,
       details: { ...forcible, managers: after.managers, answering: after.answering, needed: after.needed },
     },
   )

@@ -1,4 +1,4 @@
-// A node exactly as the engine gave it, and changing one field of its spec (with re-read and re-apply, as services).
+// Reads a node exactly as Docker returns it, and updates its spec with retries on version conflicts.
 import { setTimeout as wait } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
@@ -10,7 +10,7 @@ import { isOutOfSequence } from '../services/index.ts'
 import { inspectNode } from '../../core/state/read/nodes.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 
-/** The very object as it came: a record would leave out a label named __proto__, and the update would drop it. */
+/** Keeps the original object. `z.record` would omit a label named __proto__, and the update would delete it. */
 const textMap = z.custom<Readonly<Record<string, string>>>(
   (given) =>
     typeof given === 'object' &&
@@ -31,7 +31,7 @@ const rawNode = z.looseObject({
 export type RawNode = z.infer<typeof rawNode>
 export type RawNodeSpec = RawNode['Spec']
 
-/** How long the engine may give up on a change, after 20 s each time, before its reader is told; milliseconds. */
+/** How long to keep retrying while Docker times out, which it does after 20 s per attempt. */
 const patienceMs = 120_000
 const attempts = 6
 
@@ -40,14 +40,18 @@ export async function readNode(engine: Engine, reference: string, signal: AbortS
   const answer = await inspectNode(engine, reference, signal)
   const parsed = rawNode.safeParse(answer)
   if (!parsed.success) {
-    throw new AppError('docker.notAnEngine', `The answer about node ${reference} is not one of an engine.`, {
-      cause: parsed.error,
-    })
+    throw new AppError(
+      'docker.notAnEngine',
+      `The host returned an invalid Docker API response for node ${reference}.`,
+      {
+        cause: parsed.error,
+      },
+    )
   }
   return parsed.data
 }
 
-/** POST /nodes/{id}/update. `apply` answers the whole new spec, or throws; answers the node as it was. */
+/** `apply` returns the complete new spec, or throws. Returns the node as it was before the update. */
 export async function changeNode(
   engine: Engine,
   reference: string,
@@ -75,8 +79,8 @@ export async function changeNode(
       )
       return before
     } catch (error) {
-      // While managers find to each other the engine gives up on a change, which it may have made or not: the node is read
-      // again, and where it is as was asked, that was this change and nobody else's.
+      // While the managers reconnect, Docker can time out on an update that it may still have applied. If the
+      // next read shows the requested spec, treat that as success instead of as someone else's change.
       if (gaveUp(error) && Date.now() < deadline) {
         sent = { before, spec }
         attempt -= 1
@@ -87,7 +91,7 @@ export async function changeNode(
       if (attempt === attempts) {
         throw new AppError(
           'engine.conflict',
-          `${hostnameOf(before)} keeps being changed by someone else; ${attempts} attempts came too late.`,
+          `Could not update ${hostnameOf(before)} after ${attempts} attempts because someone else keeps changing it.`,
           { cause: error },
         )
       }

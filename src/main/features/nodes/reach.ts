@@ -1,28 +1,28 @@
-// Whether a node's own engine can be reached, to tell it something that no manager can.
+// Checks whether Docker on a node is directly reachable, for requests that a manager cannot forward.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { readStanding } from '../../core/docker/membership.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** `address` as in `root@10.0.0.13`, for people. */
+/** `address` is for display, for example `root@10.0.0.13`. */
 export type Reach =
   | { readonly kind: 'reached'; readonly address: string }
   | { readonly kind: 'failed'; readonly error: AppError }
 
-/** Engines that do not say which node they are. */
+/** Docker does not report its node id in these states. */
 const silent: ReadonlySet<unknown> = new Set(['locked', 'error', 'pending'])
 
-/** Whether the error of a link says that another node answers there, or a machine that is in no swarm. */
+/** Whether the address now belongs to another node, or to a server that is not in a swarm. */
 export const isAnother = ({ code, details }: AppError): boolean =>
   code === 'nodeLink.otherMachine' && (details?.['nodeId'] !== '' || !silent.has(details['state']))
 
 const patienceMs = 8000
-/** A node that is down is most often dead; one that is only cut off from the managers answers at once. */
+/** A down node is usually offline. If it is only isolated from the managers, it responds immediately. */
 const downPatienceMs = 4000
 const againMs = 500
 
-/** Tries the link to the node; a failure is an answer. @param forMs how long, milliseconds */
+/** Connection failures are returned instead of thrown. */
 export async function reachOf(
   tools: Pick<ActionTools, 'nodeHost'>,
   nodeId: string,
@@ -38,10 +38,10 @@ export async function reachOf(
     } catch (error) {
       if (signal.aborted) throw error
       if (limit.aborted) {
-        return { kind: 'failed', error: new AppError('timeout', 'The link to it did not answer in time.') }
+        return { kind: 'failed', error: new AppError('timeout', 'The connection to the node timed out.') }
       }
       if (!(error instanceof AppError)) throw error
-      // Links know the nodes from the live picture, where one that has just joined is a moment late.
+      // Node connections use the cached cluster state, in which a new node appears after a short delay.
       if (error.code !== 'engine.notFound') return { kind: 'failed', error }
       await pause(againMs, limit)
     }
@@ -49,8 +49,8 @@ export async function reachOf(
 }
 
 /**
- * The same for a node that is to leave. One that is down for the managers may run all the same, where only its way to them is
- * blocked: it has to say itself which node it is, because it will leave by force.
+ * A node that the managers report as down may still be running, with only its route to them blocked. It will be
+ * forced to leave, so it must first confirm its node id.
  */
 export async function reachToLeave(
   tools: Pick<ActionTools, 'nodeHost'>,
@@ -62,7 +62,7 @@ export async function reachToLeave(
     const host = await tools.nodeHost(nodeId, limit)
     const standing = await readStanding(await host.engine(limit), limit)
     if (standing.nodeId === nodeId) return host
-    throw new AppError('nodeLink.otherMachine', `${host.address} does not say that it is this node.`, {
+    throw new AppError('nodeLink.otherMachine', `${host.address} did not identify itself as this node.`, {
       details: { nodeId: standing.nodeId ?? '', state: standing.state },
     })
   }

@@ -1,4 +1,3 @@
-// What spreading services anew is said to do, and does.
 import { beforeAll, expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -38,7 +37,7 @@ const said = (...args: Parameters<typeof ask>) =>
 const piled = (name: string, count: number) =>
   Array.from({ length: count }, (_, index) => taskOf(`${name}.${index + 1}`, 'node1'))
 
-test('says for one service where its tasks are, at what pace they restart, and how many move', () => {
+test('shows the current distribution, the restart pace and how many tasks move', () => {
   const preview = ask([serviceOf('web')], piled('web', 4))
   expect(preview).toMatchObject({
     title: 'Rebalance web?',
@@ -52,7 +51,7 @@ test('says for one service where its tasks are, at what pace they restart, and h
   ])
 })
 
-test('warns of a gap and of data that stays', () => {
+test('warns about downtime and data that stays behind', () => {
   const mounts = [
     { Type: 'volume', Source: 'pg', Target: '/d' },
     { Type: 'bind', Source: '/srv/wal', Target: '/w' },
@@ -63,13 +62,13 @@ test('warns of a gap and of data that stays', () => {
   )
   expect(said([serviceOf('db')], piled('db', 2), { db: risky })).toEqual([
     expect.stringMatching(/^2 tasks of db restart, all at once/),
-    'db serves nothing in between. All of its old tasks stop before the first new one runs.',
-    'Local volumes of db stay where they are. A task that moves finds an empty pg.',
-    'Data of db in host paths stays where it is. Every node that it may run on must have /srv/wal.',
+    'db is unavailable during the restart. All of its old tasks stop before the first new one runs.',
+    'Local volumes of db stay where they are. A task that moves starts with an empty pg.',
+    'Host path data of db does not move. Every node that it can run on must have /srv/wal.',
   ])
 })
 
-test('leaves out what a restart does not spread, and says so', () => {
+test('skips services that a restart would not rebalance, and explains why', () => {
   const services = [
     serviceOf('agent', { mode: { kind: 'global' } }),
     serviceOf('busy', { health: 'updating' }),
@@ -79,26 +78,26 @@ test('leaves out what a restart does not spread, and says so', () => {
   ]
   const even = [taskOf('even.1', 'node1'), taskOf('even.2', 'node2')]
   expect(said(services, even)).toEqual([
-    'agent is left out. It is global: one task runs on every node that fits.',
-    'busy is left out. Its update is under way.',
-    'zoned is left out. It is spread over node.labels.zone first, not over nodes.',
-    'none runs no task.',
+    'agent is skipped. It is global: one task runs on every eligible node.',
+    'busy is skipped. Its update is in progress.',
+    'zoned is skipped. Its placement preference spreads it by node.labels.zone instead of by node.',
+    'none has no running tasks.',
     '2 tasks of even restart, one at a time; about 20 s. Already balanced: 1 on node1 and 1 on node2.',
   ])
   expect(ask(services, even).note).toBe('Can be stopped between two services.')
 })
 
-test('a node that cannot take it does not count', () => {
+test('ignores nodes that cannot run the service', () => {
   const arm = asking({ Placement: { Platforms: [{ Architecture: 'arm64', OS: 'linux' }] } })
   expect(said([serviceOf('web', arm)], piled('web', 2))[0]).toMatch(/Already balanced: 2 on node1\.$/)
 })
 
-test('counts those that are gone, and does not list a hundred', () => {
+test('counts removed services and truncates a long list', () => {
   const many = Array.from({ length: 14 }, (_, index) => serviceOf(`s${index}`))
   const tasks = many.flatMap(({ name }) => piled(name, 3))
   const texts = ask(many, tasks, {}, 16).consequences.map(({ text }) => text)
   expect(texts).toHaveLength(12)
-  expect(texts.slice(-2)).toEqual(['4 more services restart.', '2 services are gone meanwhile.'])
+  expect(texts.slice(-2)).toEqual(['4 more services restart.', '2 services no longer exist.'])
 })
 
 /** Services a and b, with one task each on node1. */
@@ -109,7 +108,7 @@ const oneOfEach = () =>
     tasks: [rawTask('a', 1, 'node1'), rawTask('b', 1, 'node1')],
   })
 
-test('spreading anew restarts one after the other, and stops between two', async () => {
+test('restarts services one at a time and can stop between them', async () => {
   const on = await oneOfEach()
   const accepted = await run(on, { kind: 'cluster.rebalance', services: ['a', 'id-b', 'a'] })
   expect(accepted.commands).toEqual(['docker service update --force a', 'docker service update --force b'])
@@ -129,7 +128,7 @@ test('spreading anew restarts one after the other, and stops between two', async
   })
 })
 
-test('spreading anew leaves alone what was paused while others restarted', async () => {
+test('skips a service whose update was paused while others restarted', async () => {
   const on = await oneOfEach()
   const accepted = await run(on, { kind: 'cluster.rebalance', services: ['a', 'b'] })
   const last = await taken(on, accepted, ({ steps }) => {

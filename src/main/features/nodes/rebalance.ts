@@ -1,4 +1,4 @@
-// Restarts services one after the other, so that the scheduler places their tasks anew.
+// Restarts services one at a time, so that the scheduler redistributes their tasks.
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { followService } from '../../core/actions/followService.ts'
@@ -13,7 +13,7 @@ import { insist, takeSteps, watch, type Glimpse, type Outcome, type Step } from 
 import { rebalanceCommands, unfit, type RebalanceAction } from './rebalancePreview.ts'
 import { readRebalanceScene } from './rebalanceScene.ts'
 
-/** Nothing is changed before the first step. Errors: `engine.notFound` where none of the services is there. */
+/** Changes nothing before the first step. Errors: `engine.notFound` if none of the services exists. */
 export async function rebalance(
   engine: Engine,
   action: RebalanceAction,
@@ -34,7 +34,7 @@ export async function rebalance(
     done: () => `${counted(done.length, 'service')} restarted`,
     standing: () =>
       done.length === 0
-        ? 'No service was restarted to its end'
+        ? 'No service finished restarting'
         : `${done.length} of ${counted(services.length, 'service')} restarted`,
   }
   const steps = services.map((service) => restarting(service, () => done.push(service.name)))
@@ -53,7 +53,7 @@ function restarting(service: Service, onDone: () => void): Step {
   return {
     title: `Restart ${name}`,
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      // What the user was told is left out stays so, even if it could be restarted by now.
+      // A service that the preview listed as skipped stays skipped, even if it could be restarted now.
       const leftOut = unfit(service)
       if (leftOut !== null) return { state: 'skipped', detail: leftOut }
       const restart = restartOnce(id)
@@ -63,26 +63,26 @@ function restarting(service: Service, onDone: () => void): Step {
         if (begun.value !== null) return { state: 'skipped', detail: begun.value }
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-        return { state: 'skipped', detail: 'Someone removed it meanwhile' }
+        return { state: 'skipped', detail: 'Someone else removed the service' }
       }
       const ended = yield* watch(tools, signal, followService(id, false))
-      // What was told to the engine goes on there.
+      // Docker continues the update even though the operation was stopped.
       if (ended === null) return { state: 'stopped' }
       if (ended.state === 'converged') {
         onDone()
         return { state: 'done', detail: ended.detail }
       }
       if (ended.state === 'superseded') return { state: 'skipped', detail: ended.detail }
-      throw new AppError('engine.failed', `${name} did not restart as asked. ${ended.detail}.`, {
-        hint: 'Look at that service first; the others go on as they were.',
+      throw new AppError('engine.failed', `${name} failed to restart. ${ended.detail}.`, {
+        hint: 'Check that service first. The remaining services were not changed.',
       })
     },
   }
 }
 
 /**
- * POST /services/{id}/update with ForceUpdate one higher; a second try after a lost answer does not restart it twice.
- * Answers why it is left out as it stands now: minutes may have passed since it was chosen.
+ * Increments ForceUpdate, but only once, even if retried after a lost response. Rechecks the service first,
+ * because minutes may have passed since it was selected, and returns the reason if it must now be skipped.
  */
 function restartOnce(id: string): (engine: Engine, signal: AbortSignal) => Promise<string | null> {
   let wanted: number | null = null

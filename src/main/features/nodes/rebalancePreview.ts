@@ -1,4 +1,3 @@
-// What restarting services so that their tasks spread anew would do.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -14,12 +13,12 @@ import type { PreviewBody } from '../../core/actions/define.ts'
 export type RebalanceAction = ActionOf<'cluster.rebalance'>
 
 export interface RebalanceScene {
-  /** Those asked for, as far as they are there. */
+  /** The requested services that still exist. */
   readonly services: readonly Service[]
   readonly nodes: readonly SwarmNode[]
-  /** Their tasks that have not ended, by service. */
+  /** Unfinished tasks, by service id. */
   readonly tasks: ReadonlyMap<string, readonly Task[]>
-  /** What the tasks of all services hold, by node. */
+  /** Resources reserved by the tasks of all services, by node id. */
   readonly loads: ReadonlyMap<string, Load>
   readonly facts: ReadonlyMap<string, SpecFacts>
 }
@@ -36,13 +35,13 @@ export function rebalancePreview({ services: asked }: RebalanceAction, scene: Re
     title: `Rebalance ${name}?`,
     intro:
       services.length > 1
-        ? 'They are restarted one after the other, so that their tasks are placed anew.'
-        : 'It is restarted, so that its tasks are placed anew.',
+        ? 'The services are restarted one at a time, so that Docker redistributes their tasks.'
+        : 'The service is restarted, so that Docker redistributes its tasks.',
     consequences: [
       ...services.slice(0, rest > 1 ? mostServices : services.length).flatMap((each) => restart(each, scene)),
       ...(rest > 1 ? [consequence('busy', `${rest} more services restart.`)] : []),
       ...(gone > 0
-        ? [consequence('idle', `${counted(gone, 'service')} ${gone === 1 ? 'is' : 'are'} gone meanwhile.`)]
+        ? [consequence('idle', `${counted(gone, 'service')} no longer ${gone === 1 ? 'exists' : 'exist'}.`)]
         : []),
     ],
     commands: rebalanceCommands(services.map((each) => each.name)),
@@ -53,7 +52,6 @@ export function rebalancePreview({ services: asked }: RebalanceAction, scene: Re
   }
 }
 
-/** The commands that do the same. */
 export const rebalanceCommands = (services: readonly string[]): string[] =>
   services.map((each) => shellLine(['docker', 'service', 'update', '--force', each]))
 
@@ -61,8 +59,8 @@ function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScen
   const { name } = service
   const own = (tasks.get(service.id) ?? []).filter(({ phase }) => phase === 'running' || phase === 'starting')
   const why = unfit(service)
-  if (why !== null) return [consequence('idle', `${name} is left out.`, why)]
-  if (own.length === 0) return [consequence('idle', `${name} runs no task.`)]
+  if (why !== null) return [consequence('idle', `${name} is skipped.`, why)]
+  if (own.length === 0) return [consequence('idle', `${name} has no running tasks.`)]
   const spec = facts.get(service.id)
   const { spread, moves } = spreadOf(service, nodes, own, loads)
   const where = listed(
@@ -84,7 +82,7 @@ function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScen
       ? [
           consequence(
             'warn',
-            `${name} serves nothing in between.`,
+            `${name} is unavailable during the restart.`,
             'All of its old tasks stop before the first new one runs.',
           ),
         ]
@@ -94,7 +92,7 @@ function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScen
           consequence(
             'warn',
             `Local volumes of ${name} stay where they are.`,
-            `A task that moves finds an empty ${listed(volumes)}.`,
+            `A task that moves starts with an empty ${listed(volumes)}.`,
           ),
         ]
       : []),
@@ -102,23 +100,24 @@ function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScen
       ? [
           consequence(
             'warn',
-            `Data of ${name} in host paths stays where it is.`,
-            `Every node that it may run on must have ${listed(paths)}.`,
+            `Host path data of ${name} does not move.`,
+            `Every node that it can run on must have ${listed(paths)}.`,
           ),
         ]
       : []),
   ]
 }
 
-/** Why a restart would not spread it; null where it may. */
+/** Returns why a restart would not rebalance the service, or null if it might. */
 export function unfit({
   mode,
   health,
   spreadOver,
 }: Pick<Service, 'mode' | 'health' | 'spreadOver'>): string | null {
-  if (mode.kind === 'global') return 'It is global: one task runs on every node that fits.'
+  if (mode.kind === 'global') return 'It is global: one task runs on every eligible node.'
   if (mode.kind !== 'replicated') return 'It is a job.'
-  if (spreadOver.length > 0) return `It is spread over ${listed(spreadOver)} first, not over nodes.`
-  if (health === 'updating' || health === 'rollingBack') return 'Its update is under way.'
+  if (spreadOver.length > 0)
+    return `Its placement preference spreads it by ${listed(spreadOver)} instead of by node.`
+  if (health === 'updating' || health === 'rollingBack') return 'Its update is in progress.'
   return health === 'paused' ? 'Its update is paused.' : null
 }

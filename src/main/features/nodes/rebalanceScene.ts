@@ -1,4 +1,3 @@
-// Reads the services that are to be spread anew, with their tasks and the nodes.
 import { AppError } from '../../../shared/errors.ts'
 import { loadsOf } from '../../../shared/swarm/placement.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -11,8 +10,8 @@ import { specFacts, specIn } from '../services/index.ts'
 import type { RebalanceScene } from './rebalancePreview.ts'
 
 /**
- * GET /services, /nodes and /tasks of those. @param state the live picture: what the tasks of other services hold.
- * Errors: `engine.notFound` where none of them is there (any more).
+ * Reads the services, their tasks and the nodes from Docker. Tasks of other services come from `state`.
+ * Errors: `engine.notFound` if none of the services exists.
  */
 export async function readRebalanceScene(
   engine: Engine,

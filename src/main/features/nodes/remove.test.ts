@@ -1,4 +1,3 @@
-// What taking a node out of the swarm is said to do, and when it is refused.
 import { expect, test } from 'vitest'
 import { atOnce } from '../../../testing/inPortionsFixture.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
@@ -29,7 +28,7 @@ const ask = (scene: ReturnType<typeof sceneOf>, reach: Reach | null, force = fal
 const said = (...args: Parameters<typeof ask>) =>
   ask(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 
-test('a worker is emptied, told to leave over its link, and removed; what stays is named', () => {
+test('a worker is drained, leaves and is removed, and the preview lists the data that stays', () => {
   expect(ask(sceneOf('node3'), reached)).toMatchObject({
     title: 'Remove node3 from the swarm?',
     confirm: 'Remove node3',
@@ -45,96 +44,98 @@ test('a worker is emptied, told to leave over its link, and removed; what stays 
   })
   expect(said(sceneOf('node3'), reached)).toEqual([
     '1 task moves. web',
-    'web will be down briefly. All its tasks are here, and stop before others start.',
-    'node3 leaves the swarm. Its own engine is told, over root@10.0.0.13.',
-    'Images, volumes and stopped containers stay on the machine. Among them pg: its task finds an empty one elsewhere.',
-    'The swarm forgets the node and its labels. It can join again, as a new node.',
+    'web will be down briefly. All its tasks are on this node and stop before their replacements start.',
+    'node3 leaves the swarm. Swarmdeck sends the command to root@10.0.0.13.',
+    'Images, volumes and stopped containers stay on the server. This includes pg: its task starts with an empty volume on another node.',
+    'The node’s entry and labels are deleted. The server can rejoin as a new node.',
   ])
 })
 
-test('one that never got among the managers, though it has their role, is not demoted', () => {
+test('does not demote a node that has the manager role but never joined the managers', () => {
   const half = nodeOf('node3', { role: 'manager', state: 'unknown' })
   const preview = ask(sceneOf('node3', [manager('node1'), manager('node2'), half]), missing, true)
   expect(preview.commands).toEqual(['docker node rm --force node3'])
 })
 
-test('a manager is demoted first, its quorum said', () => {
+test('demotes a manager first and describes the quorum', () => {
   const preview = ask(sceneOf('node3', threeManagers), reached)
   expect(preview.intro).toBe('node3 is one of 3 managers.')
-  expect(preview.consequences[0]?.text).toBe('2 managers stay, and both are needed.')
+  expect(preview.consequences[0]?.text).toBe('2 managers remain, and both are needed for a quorum.')
   expect(preview.commands![0]).toBe('docker node demote node3')
 })
 
-test('where the quorum would break it is refused, and by force said', () => {
+test('refuses to break the quorum, and warns if forced', () => {
   const scene = sceneOf('node3', [manager('node1'), manager('node2', { state: 'down' }), manager('node3')])
   expect(() => ask(scene, reached)).toThrow(expect.objectContaining({ code: 'swarm.quorumAtRisk' }))
   expect(said(scene, reached, true)[0]).toMatch(/^The swarm may lose its quorum\./)
 })
 
-test('a manager that is down goes without force: nothing more is lost with it', () => {
+test('removes a down manager without force', () => {
   const scene = sceneOf('node3', [manager('node1'), manager('node2'), manager('node3', { state: 'down' })])
   expect(ask(scene, null).commands).toEqual(['docker node demote node3', 'docker node rm node3'])
   expect(said(scene, null)).toContain(
-    'node3 is down, so nobody tells it. If it comes back, it still believes that it is in the swarm: run docker swarm leave --force there.',
+    'node3 is down and cannot be told to leave. If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.',
   )
 })
 
-test('one that is down only for the managers leaves by force, over its link', () => {
+test('forces a node to leave if it is down but directly reachable', () => {
   const scene = sceneOf('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
   expect(ask(scene, reached).commands).toEqual([
     'ssh root@10.0.0.13 docker swarm leave --force',
     'docker node rm node3',
   ])
   expect(said(scene, reached)).toContain(
-    'node3 is down only for the managers: it still runs, and leaves by force. Its own engine is told, over root@10.0.0.13. The containers that it still has of the swarm stop.',
+    'node3 is reported as down but is still running, so it is forced to leave. Swarmdeck sends the command to root@10.0.0.13. Its remaining swarm containers stop.',
   )
 })
 
-test('one that is down says why it cannot be told', () => {
+test('explains why a down node cannot be told to leave', () => {
   const scene = sceneOf('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
   const failed = (code: ErrorCode): Reach => ({ kind: 'failed', error: new AppError(code, 'So it is.') })
-  const back = 'If it comes back, it still believes that it is in the swarm'
-  expect(said(scene, failed('ssh.authFailed')).join()).toContain(`nobody tells it. So it is. ${back}`)
+  const back = 'If it comes back, it will still consider itself a member'
+  expect(said(scene, failed('ssh.authFailed')).join()).toContain(`cannot be told to leave. So it is. ${back}`)
   const locked = new AppError('nodeLink.otherMachine', 'It does not say.', {
     details: { nodeId: '', state: 'locked' },
   })
-  expect(said(scene, { kind: 'failed', error: locked }).join()).toContain(`nobody tells it. ${back}`)
+  expect(said(scene, { kind: 'failed', error: locked }).join()).toContain(`cannot be told to leave. ${back}`)
 })
 
-test('nobody is sent to a machine that is another node by now: it would leave in its place', () => {
+test('does not suggest docker swarm leave if the server is now a different node', () => {
   const old = nodeOf('node3', { state: 'down' })
   const other = new AppError('nodeLink.otherMachine', '10.0.0.13 leads to node9, which is another node.')
-  const joinedAgain = 'Another entry has its name or address, as after joining again.'
+  const joinedAgain = 'Another node has the same name or address, probably because the server rejoined.'
   for (const [others, reach, why] of [
     [[nodeOf('node3', { id: 'new', address: '10.0.0.9' })], missing, joinedAgain],
     [[nodeOf('db', { address: old.address })], missing, joinedAgain],
     [[], { kind: 'failed', error: other }, other.message],
   ] as const) {
     const preview = said(sceneOf('node3', [manager('node1'), old, ...others]), reach)
-    expect(preview).toContain(`node3 is down, and only its entry goes. ${why} That one stays as it is.`)
+    expect(preview).toContain(
+      `node3 is down, so only its entry is removed. ${why} The other node is not affected.`,
+    )
     expect(preview.join()).not.toContain('docker swarm leave')
   }
 })
 
-test('where names repeat, commands and advice name the node by its id', () => {
+test('uses the node id in commands and hints if the hostname is ambiguous', () => {
   const scene = sceneOf('node3', [manager('node1'), nodeOf('node3'), nodeOf('node3', { id: 'new' })])
   expect(ask(scene, reached).commands).toEqual([
     'docker node update --availability drain id-node3',
     'ssh root@10.0.0.13 docker swarm leave',
     'docker node rm id-node3',
   ])
-  const where = 'docker swarm leave on the machine whose docker info shows NodeID id-node3.'
+  const where = 'docker swarm leave on the server whose docker info shows NodeID id-node3.'
   expect(said(scene, missing, true).join()).toContain(where)
 })
 
-test('a link that goes through a manager and to another port is written as ssh takes it', () => {
+test('includes jump hosts and the port in the ssh command', () => {
   const through: Reach = { kind: 'reached', address: 'ops@10.0.0.13:2222 through root@a, root@b:22' }
   expect(ask(sceneOf('node3'), through).commands![1]).toBe(
     'ssh -J root@a,root@b:22 -p 2222 ops@10.0.0.13 docker swarm leave',
   )
 })
 
-test('without a link it is refused with the reason, and by force says what is left undone', () => {
+test('refuses without a connection to the node, and lists the manual cleanup if forced', () => {
   expect(() => ask(sceneOf('node3'), missing)).toThrow(
     expect.objectContaining({
       code: 'nodeLink.none',
@@ -148,11 +149,11 @@ test('without a link it is refused with the reason, and by force says what is le
     'docker node rm --force node3',
   ])
   expect(forced.consequences.map(({ text }) => text)).toContain(
-    'node3 goes on believing that it is in the swarm.',
+    'node3 will still consider itself a member of the swarm.',
   )
 })
 
-test('the node of the connection is not removed through itself, whatever is asked', () => {
+test('refuses to remove the connected node, even with force', () => {
   expect(() => ask(sceneOf('node1', threeManagers), null, true)).toThrow(
     expect.objectContaining({ code: 'input.invalid', field: 'node' }),
   )

@@ -1,4 +1,4 @@
-// Removing what is down: the machine is told where it can be, and the entry goes even where another machine took its place.
+// A down node is told to leave if it is reachable. Its entry is removed even if another server replaced it.
 import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -19,7 +19,7 @@ beforeAll(startFastClock)
 
 const removal = { kind: 'node.remove', node: 'node3' } as const
 
-/** Three managers, the third of which the others hear no more. */
+/** Three managers, of which node3 is reported as down. */
 async function oneDown(): Promise<FakeSwarm> {
   const on = await made({ nodes: managers() })
   const down = on.nodes.get('id-node3')
@@ -31,18 +31,18 @@ async function oneDown(): Promise<FakeSwarm> {
   return on
 }
 
-test('a manager that is down only for the others is demoted, leaves by force and is removed', async () => {
+test('a manager that is down but directly reachable is demoted, forced to leave and removed', async () => {
   const on = await oneDown()
   const { own, host } = await machine('id-node3', () => {}, true)
   const accepted = await run(on, removal, { nodeHost: async () => host })
   expect(accepted.commands?.at(-2)).toBe('ssh root@10.0.0.13 docker swarm leave --force')
   const last = await taken(on, accepted)
-  expect(last).toMatchObject({ state: 'converged', detail: 'node3 left the swarm and is removed' })
+  expect(last).toMatchObject({ state: 'converged', detail: 'node3 left the swarm and was removed' })
   expect(own.changes()).toEqual(['POST /swarm/leave'])
   expect(own.requests.at(-1)?.query.get('force')).toBe('1')
 })
 
-test('a node that is down and lets nobody in any more is removed all the same, its login offered once', async () => {
+test('removes a down node that starts rejecting the login, without retrying the login', async () => {
   const on = await oneDown()
   const { own, host } = await machine('id-node3', () => {}, true)
   let asked = 0
@@ -57,7 +57,7 @@ test('a node that is down and lets nobody in any more is removed all the same, i
   expect(own.changes()).toEqual([])
 })
 
-test('what does not say that it is the node that is down is left alone', async () => {
+test('does not touch a server that does not identify itself as the down node', async () => {
   const on = await oneDown()
   const { own, host } = await machine('', () => {})
   const accepted = await run(on, removal, { nodeHost: async () => host })
@@ -65,7 +65,7 @@ test('what does not say that it is the node that is down is left alone', async (
   expect(own.changes()).toEqual([])
 })
 
-test('a node that is down and silent keeps nobody waiting for more than some seconds', async () => {
+test('gives up on an unresponsive down node within a few seconds', async () => {
   const on = await oneDown()
   const nodeHost: ActionTools['nodeHost'] = (_, signal) =>
     new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(new Error('given up'))))
@@ -75,7 +75,7 @@ test('a node that is down and silent keeps nobody waiting for more than some sec
   expect(accepted.commands).toEqual(['docker node demote node3', 'docker node rm node3'])
 })
 
-test('a manager that is dead is demoted and removed', async () => {
+test('demotes and removes an offline manager', async () => {
   const on = await oneDown()
   const nodeHost = () => Promise.reject(new AppError('ssh.unreachable', 'No answer from 10.0.0.13.'))
   const accepted = await run(on, removal, { nodeHost })
@@ -84,7 +84,7 @@ test('a manager that is dead is demoted and removed', async () => {
   expect(on.changes()).toEqual(['POST /nodes/id-node3/update', 'DELETE /nodes/id-node3'])
 })
 
-test('an old entry of a machine that joined again is removed, and nobody is told to make that one leave', async () => {
+test('removes the old entry of a rejoined server without suggesting that it leave', async () => {
   const old = { ...rawNode('node3'), ID: 'id-old', Status: { State: 'down', Addr: '10.0.0.3' } }
   const on = await made({ nodes: [...three(), old] })
   const error = new AppError('nodeLink.otherMachine', '10.0.0.3 leads to node3, which is another node.')
@@ -93,11 +93,11 @@ test('an old entry of a machine that joined again is removed, and nobody is told
   expect(accepted.commands).toEqual(['docker node rm id-old'])
   expect(await taken(on, accepted)).toMatchObject({
     state: 'converged',
-    detail: 'The entry of node3 is removed',
+    detail: 'Removed the entry for node3',
   })
 })
 
-test('a machine that joins again while its old entry is removed stays in the swarm', async () => {
+test('a server that rejoins while its old entry is being removed stays in the swarm', async () => {
   const on = await oneDown()
   const { own, host } = await machine('id-node3', () => {}, true)
   let asked = 0
@@ -108,6 +108,6 @@ test('a machine that joins again while its old entry is removed stays in the swa
   }
   const accepted = await run(on, removal, { nodeHost })
   const last = await taken(on, accepted, () => vi.setSystemTime(Date.now() + 20_000))
-  expect(last).toMatchObject({ state: 'converged', detail: 'The entry of node3 is removed' })
+  expect(last).toMatchObject({ state: 'converged', detail: 'Removed the entry for node3' })
   expect(own.changes()).toEqual([])
 })

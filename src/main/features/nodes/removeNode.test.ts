@@ -1,4 +1,3 @@
-// What a removal sends to the swarm and to the node, and how it ends: as asked, by force, stopped in the middle, refused.
 import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
@@ -19,7 +18,7 @@ beforeAll(startFastClock)
 const removal = { kind: 'node.remove', node: 'node3' } as const
 const silent = fakeHost({ engine: new AppError('ssh.unreachable', 'No answer from 10.0.0.13.') })
 
-test('a node is emptied, told to leave, waited for and removed', async () => {
+test('drains the node, makes it leave, waits until it is down and removes it', async () => {
   const on = await made({ nodes: three() })
   const { own, host } = await machine('id-node3', () => {
     const node = on.nodes.get('id-node3')
@@ -29,7 +28,7 @@ test('a node is emptied, told to leave, waited for and removed', async () => {
   expect(on.changes()).toEqual([])
   expect(accepted.commands?.at(-2)).toBe('ssh root@10.0.0.13 docker swarm leave')
   const last = await taken(on, accepted)
-  expect(last).toMatchObject({ state: 'converged', detail: 'node3 left the swarm and is removed' })
+  expect(last).toMatchObject({ state: 'converged', detail: 'node3 left the swarm and was removed' })
   expect(states(last)).toEqual([
     'done: Drain node3',
     'done: Wait until node3 is empty',
@@ -43,7 +42,7 @@ test('a node is emptied, told to leave, waited for and removed', async () => {
   expect(host.closed).toBe(false)
 })
 
-test('a node that dies before it could be told is removed all the same, and that is said', async () => {
+test('removes a node that goes down before it can leave, and reports the manual cleanup', async () => {
   const on = await made({ nodes: three() })
   let isUp = true
   const { own, host } = await machine('id-node3', () => {})
@@ -56,14 +55,14 @@ test('a node that dies before it could be told is removed all the same, and that
   })
   expect(last).toMatchObject({
     state: 'converged',
-    detail: 'node3 is removed; run docker swarm leave --force on it when it can be reached',
+    detail: 'node3 was removed; run docker swarm leave --force on it when it can be reached',
   })
   expect(last.steps[2]).toMatchObject({ state: 'skipped' })
   expect(on.nodes.has('id-node3')).toBe(false)
   expect(own.changes()).toEqual([])
 })
 
-test('by force, a node whose link drops on the way is removed without waiting for it to go down', async () => {
+test('with force, removes a node whose connection drops without waiting for it to go down', async () => {
   const on = await made({ nodes: three() })
   const { own, host } = await machine('id-node3', () => {})
   let isUp = true
@@ -73,14 +72,14 @@ test('by force, a node whose link drops on the way is removed without waiting fo
     { nodeHost: async () => (isUp ? host : silent) },
   )
   const began = Date.now()
-  // Only the clock: the requests are real.
+  // Only the clock is faked. The requests are real.
   const last = await taken(on, accepted, ({ steps }) => {
     if (steps[1]?.state === 'done') isUp = false
     if (steps[2]?.detail === 'No answer from 10.0.0.13.') vi.setSystemTime(began + 61_000)
   })
   expect(last).toMatchObject({
     state: 'converged',
-    detail: 'node3 is removed; run docker swarm leave --force on it when it can be reached',
+    detail: 'node3 was removed; run docker swarm leave --force on it when it can be reached',
   })
   expect(states(last).slice(2)).toEqual([
     'skipped: Leave the swarm on node3',
@@ -91,7 +90,7 @@ test('by force, a node whose link drops on the way is removed without waiting fo
   expect(own.changes()).toEqual([])
 })
 
-test('stopped in the middle of a removal: the node stays in the swarm, and it is said how', async () => {
+test('a stopped removal leaves the node in the swarm and reports its state', async () => {
   const on = await made({
     nodes: three(),
     services: [rawService('web', 1)],
@@ -104,13 +103,13 @@ test('stopped in the middle of a removal: the node stays in the swarm, and it is
   })
   expect(last).toMatchObject({
     state: 'stopped',
-    detail: 'Stopped. node3 is set to drain, still in the swarm',
+    detail: 'Stopped. node3 is set to drain but still in the swarm',
   })
   expect(on.nodes.has('id-node3')).toBe(true)
   expect(own.changes()).toEqual([])
 })
 
-test('stopped after the demotion: that it was a manager is said for as long as it is in the swarm', async () => {
+test('a stopped removal mentions the demotion only if the node is still in the swarm', async () => {
   const on = await made({
     nodes: managers(),
     services: [rawService('web', 1)],
@@ -127,7 +126,7 @@ test('stopped after the demotion: that it was a manager is said for as long as i
     if (steps[2]?.state === 'running') stop()
   })
   expect(stopped.detail).toBe(
-    'Stopped. node3 is set to drain, still in the swarm; it was a manager and is a worker now',
+    'Stopped. node3 is set to drain but still in the swarm; it was demoted to worker',
   )
   node3.Spec.Role = 'manager'
   node3.ManagerStatus = { Reachability: 'reachable', Addr: '10.0.0.1:2377' }
@@ -135,10 +134,10 @@ test('stopped after the demotion: that it was a manager is said for as long as i
   const left = await taken(on, await run(on, removal, { nodeHost }), ({ steps }, stop) => {
     if (steps[3]?.state === 'done') stop()
   })
-  expect(left.detail).toBe('Stopped. node3 has left the swarm, and is still in its list')
+  expect(left.detail).toBe('Stopped. node3 has left the swarm but is still in the node list')
 })
 
-test('without a link it is refused before anything is sent, and by force removed without its knowing', async () => {
+test('without a connection to the node, changes nothing unless forced', async () => {
   const on = await made({ nodes: three() })
   const nodeHost = () => Promise.reject(new AppError('nodeLink.none', 'No way to this node can be guessed.'))
   await expect(run(on, removal, { nodeHost })).rejects.toMatchObject({
@@ -151,7 +150,7 @@ test('without a link it is refused before anything is sent, and by force removed
   expect(on.requests.at(-1)?.query.get('force')).toBe('1')
 })
 
-test('a node that has just joined is waited for by its link', async () => {
+test('retries the connection to a node that has just joined', async () => {
   const on = await made({ nodes: three() })
   const { host } = await machine('id-node3', () => {})
   let asked = 0
@@ -164,7 +163,7 @@ test('a node that has just joined is waited for by its link', async () => {
   expect(accepted.commands?.at(-2)).toBe('ssh root@10.0.0.13 docker swarm leave')
 })
 
-test('the node of the connection is refused', async () => {
+test('refuses to remove the connected node', async () => {
   const on = await made({ nodes: managers() })
   await expect(run(on, { kind: 'node.remove', node: 'node1', force: true })).rejects.toMatchObject({
     code: 'input.invalid',

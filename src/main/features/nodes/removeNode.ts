@@ -1,4 +1,4 @@
-// Takes a node out of the swarm: demote, drain, leave on the node itself, remove from the list.
+// Removes a node from the swarm: demotes it, drains it, makes it leave and deletes its entry.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readStanding } from '../../core/docker/membership.ts'
@@ -17,7 +17,7 @@ import { removeCommands } from './removePreview.ts'
 import { removePlan, type RemoveAction } from './removePlan.ts'
 import { awaitingDown, demoting, draining, leaving, removing } from './removeSteps.ts'
 
-/** Nothing is changed before the first step. Errors: those of `removePlan` and `demotable`. */
+/** Changes nothing before the first step. Errors: see `planRemoval` and `checkDemotion`. */
 export async function removeNode(
   engine: Engine,
   action: RemoveAction,
@@ -59,11 +59,11 @@ export async function removeNode(
   }
 }
 
-/** A manager that the swarm has lost looks like any worker: nobody would know to promote it again. */
+/** Mentions the demotion, because otherwise the user would not know to promote the node again. */
 const standingOf = ({ now, demoted }: Standing): string =>
-  demoted === true ? `${now}; it was a manager and is a worker now` : now
+  demoted === true ? `${now}; it was demoted to worker` : now
 
-/** Somebody else who removed it first is no failure of ours. */
+/** It is not a failure if someone else removes the node first. */
 const unlessGone = (step: Step, hostname: string, at: Standing): Step => ({
   ...step,
   async *take(tools, signal) {
@@ -71,7 +71,7 @@ const unlessGone = (step: Step, hostname: string, at: Standing): Step => ({
       return yield* step.take(tools, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-      at.now = `Someone removed ${hostname} meanwhile`
+      at.now = `Someone else removed ${hostname}`
       at.demoted = false
       return { state: 'superseded', detail: at.now }
     }

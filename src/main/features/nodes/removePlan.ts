@@ -1,4 +1,4 @@
-// How a node is taken out of the swarm: which of the steps apply to it, and what stands in the way. Pure.
+// Decides which steps are needed to remove a node, and refuses unsafe removals.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -11,29 +11,30 @@ export type RemoveAction = ActionOf<'node.remove'>
 export interface RemoveScene {
   readonly node: SwarmNode
   readonly nodes: ReadonlyMap<string, SwarmNode>
-  /** The node that the connection leads to. */
+  /** Id of the node that Swarmdeck is connected to. */
   readonly connected: string | null
 }
 
 export interface RemovePlan {
   readonly demote: boolean
-  /** Only one that the managers hear can be emptied; the tasks of one that is down were given to others. */
+  /** Only a ready node can be drained. The tasks of a down node have already been rescheduled. */
   readonly drain: boolean
-  /** It is down for the managers. Where its engine answers all the same, it leaves by force. */
+  /** The managers report the node as down. If it is still directly reachable, it is forced to leave. */
   readonly cutOff: boolean
   /**
-   * `told`: its engine leaves over the link. `down`: there is nobody to tell. `replaced`: down as well, and whoever is found in
-   * its place may be another node, which must not leave. `unreached`: removed without its knowing.
+   * `told`: Swarmdeck connects to the node and makes it leave. `down`: the node is down and unreachable.
+   * `replaced`: the node is down, and its address may belong to another node, which must not leave.
+   * `unreached`: the node is removed without being notified.
    */
   readonly leave: 'told' | 'down' | 'replaced' | 'unreached'
-  /** Where `docker swarm leave` is to be run by hand, should the node live on without having been told. */
+  /** A phrase for hints that says where to run `docker swarm leave` manually. */
   readonly where: string
 }
 
 /**
- * @param reach null for the node of the connection itself
- * Errors: `input.invalid` for the node of the connection itself and `swarm.lastManager`, forced or not; unless forced,
- * `swarm.quorumAtRisk` for a manager and the link's own error where it is needed and missing.
+ * Errors: `input.invalid` for the connected node, and `swarm.lastManager`. Without force, also
+ * `swarm.quorumAtRisk`, and the connection error if a node that is not down cannot be reached.
+ * @param reachability null for the connected node
  */
 export function removePlan(
   { force }: Pick<RemoveAction, 'force'>,
@@ -42,17 +43,21 @@ export function removePlan(
 ): RemovePlan {
   const { hostname } = node
   if (node.id === connected) {
-    throw new AppError('input.invalid', `This connection leads to ${hostname}, which cannot remove itself.`, {
-      field: 'node',
-      hint: 'Connect to another manager and remove it from there; or leave the swarm with it under Cluster.',
-    })
+    throw new AppError(
+      'input.invalid',
+      `Swarmdeck is connected through ${hostname}, which cannot remove itself.`,
+      {
+        field: 'node',
+        hint: 'Connect to another manager and remove it from there, or leave the swarm on the Cluster page.',
+      },
+    )
   }
-  // One with the role alone never got into the managers' list: there is nothing to demote it from.
+  // A node that has the role but never joined the managers does not need to be demoted.
   const isManager = node.manager !== null
   if (isManager) guardQuorum(`Removing ${hostname}`, demotionOf(nodes.values(), node.id), force)
   const isReached = reach?.kind === 'reached'
   const isMistakable = hasDouble(node, nodes.values()) || (reach?.kind === 'failed' && isAnother(reach.error))
-  const where = isMistakable ? `on the machine whose docker info shows NodeID ${node.id}` : 'on it'
+  const where = isMistakable ? `on the server whose docker info shows NodeID ${node.id}` : 'on it'
   if (node.state === 'down') {
     const untold = isMistakable ? 'replaced' : 'down'
     return { demote: isManager, drain: false, cutOff: true, leave: isReached ? 'told' : untold, where }
@@ -67,7 +72,7 @@ export function removePlan(
   }
 }
 
-/** A machine that left and joined again has two entries, the old one of which is down. */
+/** A server that left and rejoined has two entries. The old one is down. */
 function hasDouble(node: SwarmNode, nodes: Iterable<SwarmNode>): boolean {
   const address = addressIn(node)
   return [...nodes].some(
@@ -79,7 +84,7 @@ function hasDouble(node: SwarmNode, nodes: Iterable<SwarmNode>): boolean {
 
 const cannotBeTold = ({ hostname }: SwarmNode, error: AppError, where: string): AppError =>
   new AppError(error.code, `${hostname} cannot be told to leave. ${error.message}`, {
-    hint: `Repair the link to it and try again. Or remove it by force: its engine then goes on believing that it is in the swarm, until docker swarm leave is run ${where}.`,
+    hint: `Fix the connection to the node and try again, or remove it by force. After a forced removal, it considers itself a member until you run docker swarm leave ${where}.`,
     details: { ...error.details, ...forcible },
     cause: error,
   })

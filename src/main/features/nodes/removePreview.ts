@@ -1,4 +1,3 @@
-// What taking a node out of the swarm would do.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { lastActive } from './availabilityPreview.ts'
@@ -13,7 +12,7 @@ import { lead, shrinking } from './quorumWords.ts'
 import { isAnother, type Reach } from './reach.ts'
 import { removePlan, type RemoveAction, type RemovePlan, type RemoveScene } from './removePlan.ts'
 
-/** Errors: those of `removePlan`. */
+/** Errors: see `planRemoval`. */
 export function* removePreview(
   action: RemoveAction,
   scene: DrainScene & RemoveScene,
@@ -35,10 +34,10 @@ export function* removePreview(
       ...leaving(hostname, plan, reach),
       consequence(
         'ok',
-        'Images, volumes and stopped containers stay on the machine.',
+        'Images, volumes and stopped containers stay on the server.',
         localVolumes(drained.moves.flatMap(({ leaves }) => leaves)),
       ),
-      consequence('idle', 'The swarm forgets the node and its labels.', 'It can join again, as a new node.'),
+      consequence('idle', 'The node’s entry and labels are deleted.', 'The server can rejoin as a new node.'),
     ],
     commands: removeCommands(nodeInCommands(node, nodes.values()), plan, address, action.force),
     confirm: `Remove ${hostname}`,
@@ -52,19 +51,19 @@ export function* removePreview(
 function localVolumes(names: readonly string[]): string {
   const all = [...new Set(names)]
   if (all.length === 0) return ''
-  return `Among them ${listed(all)}: ${all.length === 1 ? 'its task finds an empty one' : 'their tasks find empty ones'} elsewhere.`
+  return `This includes ${listed(all)}: ${all.length === 1 ? 'its task starts with an empty volume' : 'their tasks start with empty volumes'} on another node.`
 }
 
 function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: Reach | null): Consequence[] {
   switch (leave) {
     case 'told': {
-      const told = reach?.kind === 'reached' ? `Its own engine is told, over ${reach.address}.` : ''
+      const told = reach?.kind === 'reached' ? `Swarmdeck sends the command to ${reach.address}.` : ''
       return [
         cutOff
           ? consequence(
               'hold',
-              `${hostname} is down only for the managers: it still runs, and leaves by force.`,
-              `${told} The containers that it still has of the swarm stop.`,
+              `${hostname} is reported as down but is still running, so it is forced to leave.`,
+              `${told} Its remaining swarm containers stop.`,
             )
           : consequence('hold', `${hostname} leaves the swarm.`, told),
       ]
@@ -73,23 +72,23 @@ function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: 
       return [
         consequence(
           'warn',
-          `${hostname} is down, so nobody tells it.`,
-          `${whyUntold(reach)}If it comes back, it still believes that it is in the swarm: run docker swarm leave --force there.`,
+          `${hostname} is down and cannot be told to leave.`,
+          `${whyUntold(reach)}If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.`,
         ),
       ]
     case 'replaced':
       return [
         consequence(
           'ok',
-          `${hostname} is down, and only its entry goes.`,
-          `${reach?.kind === 'failed' && isAnother(reach.error) ? reach.error.message : 'Another entry has its name or address, as after joining again.'} That one stays as it is.`,
+          `${hostname} is down, so only its entry is removed.`,
+          `${reach?.kind === 'failed' && isAnother(reach.error) ? reach.error.message : 'Another node has the same name or address, probably because the server rejoined.'} The other node is not affected.`,
         ),
       ]
     case 'unreached':
       return [
         consequence(
           'warn',
-          `${hostname} goes on believing that it is in the swarm.`,
+          `${hostname} will still consider itself a member of the swarm.`,
           `${reach?.kind === 'failed' ? `${reach.error.message} ` : ''}Run docker swarm leave ${where}.`,
         ),
       ]
@@ -98,13 +97,14 @@ function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: 
   }
 }
 
-/** A locked machine does not say which node it is, which is no reason to tell: it may be this one. */
+/** Omits identity errors, because a locked node does not report its id and may well be the right one. */
 const whyUntold = (reach: Reach | null): string =>
   reach?.kind === 'failed' && reach.error.code !== 'nodeLink.otherMachine' ? `${reach.error.message} ` : ''
 
 /**
- * The commands that do the same.
- * @param node as commands call it @param address of the node, as in `root@10.0.0.13`; null where it is not known
+ * The Docker CLI equivalent of a removal.
+ * @param node hostname or id
+ * @param address for example `root@10.0.0.13`, or null if unknown
  */
 export function removeCommands(
   node: string,
@@ -121,7 +121,7 @@ export function removeCommands(
   ]
 }
 
-/** `a through b, c` as ssh takes it: the way to a node may lead through a manager. */
+/** Converts an address with jump hosts, such as `a through b, c`, to ssh arguments. */
 function sshWords(address: string): string[] {
   const [target = '', hops] = address.split(' through ')
   const [, host = target, port] = /^(.*[^:\]]):(\d+)$/.exec(target) ?? []

@@ -1,4 +1,4 @@
-// The steps of taking a node out of the swarm, each able to go on where an earlier try was cut off.
+// The steps of removing a node. Each can resume after an interrupted attempt.
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import { isUndecided } from '../../core/docker/backoff.ts'
@@ -19,7 +19,7 @@ import type { RemovePlan } from './removePlan.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
-/** Until none of the managers counts on it any more. The quorum is looked at again, just before. */
+/** Rechecks the quorum, demotes the node and waits until it has left the managers. */
 export function demoting(node: SwarmNode, force: boolean, at: Standing): Step {
   const { id, hostname } = node
   return {
@@ -40,7 +40,7 @@ export function demoting(node: SwarmNode, force: boolean, at: Standing): Step {
   }
 }
 
-/** @param to `pause` for a while, where others have to close first */
+/** @param to `pause` while waiting for other nodes to stop accepting tasks */
 export function draining(
   { id, hostname }: SwarmNode,
   at: Standing,
@@ -48,8 +48,8 @@ export function draining(
 ): Step {
   const [title, now, detail] =
     to === 'drain'
-      ? [`Drain ${hostname}`, 'set to drain', 'Its tasks leave']
-      : [`Pause ${hostname}`, 'paused', 'Nothing new is placed there']
+      ? [`Drain ${hostname}`, 'set to drain', 'Its tasks are moving to other nodes']
+      : [`Pause ${hostname}`, 'paused', 'It accepts no new tasks']
   return {
     title,
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
@@ -57,21 +57,21 @@ export function draining(
         changeNode(engine, id, ({ Spec: spec }) => ({ ...spec, Availability: to }), limit),
       )
       if (answer === null) return { state: 'stopped' }
-      at.now = `${hostname} is ${now}, still in the swarm`
+      at.now = `${hostname} is ${now} but still in the swarm`
       return { state: 'done', detail }
     },
   }
 }
 
-/** A manager that was just demoted notices it some seconds later; a link may come back. Milliseconds. */
+/** A manager takes a few seconds to notice its demotion, and a lost connection may recover. */
 const leavingMs = 60_000
-/** One that was down from the start, and was reached a moment ago. */
+/** For a node that was down from the start, but was directly reachable a moment ago. */
 const leavingDownMs = 30_000
 const everyMs = 1000
 
 /**
- * Tells the node's own engine to leave. One that died meanwhile cannot be told, and need not be. One that is down for the
- * managers leaves by force: cut off from them, a manager does not learn that it is a worker now.
+ * Tells Docker on the node to leave the swarm. Skipped if the node has gone offline. A node that was already
+ * down is forced to leave, because an isolated manager never learns that it was demoted.
  */
 export function leaving(
   { id, hostname, state: before }: SwarmNode,
@@ -92,19 +92,22 @@ export function leaving(
           const host = await links.nodeHost(id, AbortSignal.any([signal, limit]))
           const own = await host.engine(AbortSignal.any([signal, limit]))
           const { state, nodeId, manager } = await readStanding(own, limit)
-          if (state === 'inactive') return left('It had left already')
+          if (state === 'inactive') return left('It had already left')
           if (nodeId === id && (isCutOff || !manager)) {
             await leaveSwarm(own, { force: isCutOff }, limit)
             return left('It left the swarm')
           }
           at.replaced = nodeId !== null && nodeId !== id
-          last = nodeId === id ? 'It does not know yet that it is a worker' : 'Another machine answers there'
+          last =
+            nodeId === id
+              ? 'The node has not applied its demotion yet'
+              : 'A different server responds at this address'
         } catch (error) {
           if (signal.aborted) break
           if (error instanceof AppError && isAnother(error)) at.replaced = true
           last = errorMessage(error)
           if (!mayPass(error)) {
-            if (isCutOff || force) return untold(`It could not be told: ${last}`)
+            if (isCutOff || force) return untold(`Could not send the leave command: ${last}`)
             throw error
           }
         }
@@ -112,11 +115,11 @@ export function leaving(
         if (seen === null) break
         const isLate = Date.now() > deadline
         if (seen.value.state === 'down' && (isLate || !isCutOff))
-          return untold(`${hostname} is down: it cannot be told any more`)
+          return untold(`${hostname} is down and cannot be told to leave`)
         if (isLate) {
-          if (force) return untold(`It could not be told: ${last}`)
+          if (force) return untold(`Could not send the leave command: ${last}`)
           throw new AppError('timeout', `${hostname} could not be told to leave the swarm: ${last}`, {
-            hint: `Repair the link to ${hostname} and remove it again, or remove it by force.`,
+            hint: `Fix the connection to ${hostname} and remove it again, or remove it by force.`,
           })
         }
         yield { detail: last }
@@ -127,7 +130,7 @@ export function leaving(
   }
 
   function left(detail: string): Outcome {
-    at.now = `${hostname} has left the swarm, and is still in its list`
+    at.now = `${hostname} has left the swarm but is still in the node list`
     at.demoted = false
     return { state: 'done', detail }
   }
@@ -138,8 +141,8 @@ export function leaving(
 }
 
 /**
- * The node's link, not the cluster's: what it says while a machine restarts or its role changes passes. A refused login does
- * not: offered each second, it would get the user shut out.
+ * Errors on the node's connection are temporary while it restarts or changes role. A rejected login is not
+ * retried, because one attempt per second could lock the user out.
  */
 const mayPass = (error: unknown): boolean =>
   error instanceof AppError &&
@@ -148,12 +151,12 @@ const mayPass = (error: unknown): boolean =>
     : passes(error) ||
       ['swarm.quorumAtRisk', 'swarm.lastManager', 'nodeLink.otherMachine', 'cancelled'].includes(error.code))
 
-/** Managers notice a node that left when its heartbeats stay away, after a quarter of a minute. */
+/** The managers mark a node as down after about 15 seconds without a heartbeat. */
 export function awaitingDown({ id, hostname }: SwarmNode, at: Standing): Step {
   return {
     title: `Wait until ${hostname} is down`,
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      // It would go on sending its heartbeat for ever.
+      // A node that did not leave would keep sending heartbeats forever.
       if (at.untold === true) return { state: 'skipped', detail: 'It was not told to leave' }
       const ended = yield* watch(tools, signal, followDown(id, hostname))
       if (ended === null) return { state: 'stopped' }
@@ -166,7 +169,6 @@ export function awaitingDown({ id, hostname }: SwarmNode, at: Standing): Step {
   }
 }
 
-/** GET /nodes/{id} until the managers no longer hear of it. */
 function followDown(id: string, hostname: string): Follower {
   const ended = (state: 'converged' | 'superseded', detail: string): Sighting => ({
     state,
@@ -180,17 +182,16 @@ function followDown(id: string, hostname: string): Follower {
       try {
         const { state } = await getNode(engine, id, signal)
         return state === 'down'
-          ? ended('converged', `The managers no longer hear of ${hostname}`)
-          : { state: 'running', progress: null, detail: 'The managers still wait for its heartbeat', log: [] }
+          ? ended('converged', `The managers report ${hostname} as down`)
+          : { state: 'running', progress: null, detail: 'Waiting for its heartbeat to time out', log: [] }
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-        return ended('superseded', `Someone removed ${hostname} meanwhile`)
+        return ended('superseded', `Someone else removed ${hostname}`)
       }
     },
   }
 }
 
-/** DELETE /nodes/{id}. */
 export function removing({ id, hostname }: SwarmNode, force: boolean, plan: RemovePlan, at: Standing): Step {
   return {
     title: `Remove ${hostname} from the list`,
@@ -217,12 +218,11 @@ export function removing({ id, hostname }: SwarmNode, force: boolean, plan: Remo
 }
 
 function afterwards(hostname: string, { leave, where }: RemovePlan, { untold, replaced }: Standing): string {
-  if (leave === 'told' && untold !== true) return `${hostname} left the swarm and is removed`
-  if (leave === 'replaced' || replaced === true) return `The entry of ${hostname} is removed`
-  return `${hostname} is removed; run docker swarm leave --force ${where} when it can be reached`
+  if (leave === 'told' && untold !== true) return `${hostname} left the swarm and was removed`
+  if (leave === 'replaced' || replaced === true) return `Removed the entry for ${hostname}`
+  return `${hostname} was removed; run docker swarm leave --force ${where} when it can be reached`
 }
 
-/** One that is gone already is as asked. */
 async function removed(request: Promise<unknown>): Promise<void> {
   try {
     await request

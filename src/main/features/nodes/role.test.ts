@@ -1,4 +1,3 @@
-// What promoting and demoting are said to do.
 import { expect, test } from 'vitest'
 import { byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
 import type { RoleScene } from './roleEffects.ts'
@@ -17,7 +16,7 @@ const ask = (role: RoleAction['role'], scene: ReturnType<typeof sceneOf>, more: 
 const said = (...args: Parameters<typeof ask>) =>
   ask(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 
-test('demoting one of three: two stay, both are needed, and the name is to be typed', () => {
+test('demoting one of three managers warns about the quorum and requires typing the name', () => {
   expect(ask('worker', sceneOf(3, 'node3'))).toEqual({
     subject: 'node3',
     title: 'Demote node3 to worker?',
@@ -25,8 +24,8 @@ test('demoting one of three: two stay, both are needed, and the name is to be ty
     consequences: [
       {
         tone: 'warn',
-        text: '2 managers stay, and both are needed.',
-        detail: 'No further loss is survivable; today 1 is.',
+        text: '2 managers remain, and both are needed for a quorum.',
+        detail: 'The swarm will tolerate no manager failures (currently 1).',
       },
     ],
     commands: ['docker node demote node3'],
@@ -38,27 +37,30 @@ test('demoting one of three: two stay, both are needed, and the name is to be ty
 })
 
 test.each([
-  [2, '1 manager stays, and decides alone. No further loss is survivable; today none is.'],
-  [4, '3 managers stay, and 2 are needed. 1 may be lost; today 1 is.'],
+  [2, 'Only 1 manager remains. The swarm will tolerate no manager failures (currently none).'],
+  [
+    4,
+    '3 managers remain, and 2 are needed for a quorum. The swarm will tolerate 1 manager failure (currently 1).',
+  ],
   [
     5,
-    '4 managers stay, and 3 are needed. 1 may be lost; today 2 are. 4 managers survive no more losses than 3: an odd number is better.',
+    '4 managers remain, and 3 are needed for a quorum. The swarm will tolerate 1 manager failure (currently 2). 4 managers tolerate no more failures than 3, so an odd number is better.',
   ],
-])('demoting one of %i', (count, sentence) => {
+])('describes the quorum after demoting one of %i managers', (count, sentence) => {
   expect(said('worker', sceneOf(count, 'node2'))).toEqual([sentence])
 })
 
-test('a manager that does not answer is counted as lost', () => {
+test('counts an unresponsive manager as failed', () => {
   const nodes = byId(
     [1, 2, 3, 4, 5].map((each) => manager(`node${each}`, each === 5 ? { state: 'down' } : {})),
   )
   expect(said('worker', sceneOf(5, 'node2', { nodes }))).toEqual([
-    '4 managers stay, and 3 are needed. No further loss is survivable; today 1 is. 4 managers survive no more losses than 3: an odd number is better.',
-    'node5 does not answer. It counts as lost already.',
+    '4 managers remain, and 3 are needed for a quorum. The swarm will tolerate no manager failures (currently 1). 4 managers tolerate no more failures than 3, so an odd number is better.',
+    'node5 is not responding. It already counts as failed.',
   ])
 })
 
-test('a demotion that breaks the quorum is refused, and says what forcing it would mean', () => {
+test('refuses a demotion that breaks the quorum, and warns if forced', () => {
   const nodes = byId([manager('node1'), manager('node2'), manager('node3', { state: 'down' })])
   const scene = sceneOf(3, 'node2', { nodes })
   expect(() => ask('worker', scene)).toThrow(
@@ -69,7 +71,7 @@ test('a demotion that breaks the quorum is refused, and says what forcing it wou
     }),
   )
   expect(said('worker', scene, { force: true })[0]).toBe(
-    'The swarm may lose its quorum. Of the 2 managers that stay 1 answers, and 2 are needed: nothing could be changed until node3 is back. What runs goes on running.',
+    'The swarm may lose its quorum. Of the remaining 2 managers, 1 is available, but 2 are needed. Nothing could be changed until node3 is back. Running tasks are not affected.',
   )
   expect(ask('worker', scene, { force: true })).toMatchObject({ typedName: 'node2', destructive: true })
 })
@@ -80,19 +82,25 @@ test('the last manager is not demoted even by force', () => {
   )
 })
 
-test('the leader hands over, and the node of the connection takes the view with it', () => {
+test('warns when demoting the leader or the connected node', () => {
   expect(said('worker', sceneOf(3, 'node1')).slice(1)).toEqual([
-    'node1 leads. Another manager takes the lead; for some seconds nothing can be changed, and nodes show as unknown. Where one has only just come, this waits until it knows the others, up to 45 s.',
-    'This connection leads to node1. A worker cannot show the swarm: after this, Swarmdeck must reach node2 or node3.',
+    'node1 is the leader. Another manager takes over. For a few seconds, nothing can be changed and nodes appear as unknown. If a manager has just joined or restarted, Swarmdeck first waits up to 45 s for it to catch up.',
+    'Swarmdeck is connected through node1. A worker cannot manage the swarm, so Swarmdeck will have to connect to node2 or node3.',
   ])
   expect(ask('worker', sceneOf(3, 'node1')).note).toBe('Can be undone with Promote, through another manager.')
 })
 
 test.each([
-  [1, /^2 managers then, and 2 are needed\. So none may be lost; today none may be\./],
-  [2, /^3 managers then, and 2 are needed\. So 1 may be lost; today none may be\.$/],
+  [
+    1,
+    /^There will be 2 managers, and 2 are needed for a quorum\. The swarm will tolerate no manager failures \(currently none\)\./,
+  ],
+  [
+    2,
+    /^There will be 3 managers, and 2 are needed for a quorum\. The swarm will tolerate 1 manager failure \(currently none\)\.$/,
+  ],
   [3, /an odd number is better\.$/],
-])('promoting beside %i', (count, sentence) => {
+])('describes the quorum after a promotion with %i existing managers', (count, sentence) => {
   expect(said('manager', sceneOf(count, 'worker1'))[0]).toMatch(sentence)
   expect(ask('manager', sceneOf(count, 'worker1'))).toMatchObject({
     title: 'Promote worker1 to manager?',
@@ -102,13 +110,13 @@ test.each([
   })
 })
 
-test('a node that is down becomes a manager when it is back, and the eighth manager slows the others', () => {
+test('warns when promoting a down node or adding an eighth manager', () => {
   const down = byId([manager('node1'), nodeOf('worker1', { state: 'down' })])
   expect(said('manager', sceneOf(1, 'worker1', { nodes: down }))[1]).toMatch(/^worker1 is down\./)
   expect(said('manager', sceneOf(7, 'worker1'))[2]).toMatch(/^More than 7 managers/)
 })
 
-test('services that ask for a role leave, come and stay', () => {
+test('lists the effects on services with role constraints', () => {
   const forManagers = ['node.role==manager']
   const services = byId([
     serviceOf('edge', {
@@ -130,23 +138,23 @@ test('services that ask for a role leave, come and stay', () => {
   expect(said('worker', sceneOf(3, 'node3', { services, tasks })).slice(1)).toEqual([
     'edge loses 1 of 3 tasks. It runs on managers only; 80/tcp stays open on node1 and node2.',
     '1 task of ui moves. It runs on managers only: node1 and node2.',
-    'bulk may run there. What runs elsewhere stays.',
-    '1 task stays on node3. log allows workers.',
+    'bulk can now run there. Existing tasks do not move.',
+    '1 task stays on node3. log can run on workers.',
   ])
   expect(said('manager', sceneOf(3, 'worker1', { services, tasks }))).toEqual(
     expect.arrayContaining(['edge starts a task there. It runs on every manager.']),
   )
 })
 
-test('where another entry has the same name, the command has the id', () => {
+test('uses the node id in the command if the hostname is ambiguous', () => {
   const nodes = byId([manager('node1'), nodeOf('worker1'), nodeOf('worker1', { id: 'old', state: 'down' })])
   expect(ask('manager', sceneOf(1, 'worker1', { nodes })).commands).toEqual([
     'docker node promote id-worker1',
   ])
 })
 
-test('the same role changes nothing, another than the user saw is refused', () => {
-  expect(said('worker', sceneOf(3, 'worker1'))).toEqual(['Nothing changes. worker1 is a worker already.'])
+test('changes nothing for the same role, and refuses if the role changed since the user saw it', () => {
+  expect(said('worker', sceneOf(3, 'worker1'))).toEqual(['Nothing changes. worker1 is already a worker.'])
   expect(() => ask('worker', sceneOf(3, 'node3'), { from: 'worker' })).toThrow(
     expect.objectContaining({ code: 'engine.conflict', details: { was: 'worker', now: 'manager' } }),
   )

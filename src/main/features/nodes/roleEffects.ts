@@ -1,4 +1,4 @@
-// What another role of a node means for the services whose constraints ask for one. Pure.
+// Describes how a role change affects services with a `node.role` constraint.
 import { fittingNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -15,7 +15,6 @@ export interface RoleScene {
   readonly tasks: readonly Task[]
 }
 
-/** Those that leave, those that come, and how much stays. */
 export function roleEffects(
   { node, nodes, services, tasks }: RoleScene,
   role: SwarmNode['role'],
@@ -35,7 +34,7 @@ export function roleEffects(
           consequence(
             'ok',
             `${counted(count, 'task')} ${count === 1 ? 'stays' : 'stay'} on ${node.hostname}.`,
-            `${listed(staying.map(({ name }) => name).sort())} ${staying.length === 1 ? 'allows' : 'allow'} ${role}s.`,
+            `${listed(staying.map(({ name }) => name).sort())} can run on ${role}s.`,
           ),
         ]
       : []),
@@ -66,8 +65,8 @@ export function roleEffects(
     return others.length === 0
       ? consequence(
           'bad',
-          `${service.name} has no other place for ${here === 1 ? 'its task' : `${here} tasks`}.`,
-          `${only}, and no other node fits.`,
+          `${service.name} has no other node for ${here === 1 ? 'its task' : `${here} tasks`}.`,
+          `${only}, and no other node is eligible.`,
         )
       : consequence(
           'warn',
@@ -82,7 +81,7 @@ export function roleEffects(
     return [
       service.mode.kind.startsWith('global')
         ? consequence('busy', `${service.name} starts a task there.`, `It runs on every ${role}.`)
-        : consequence('ok', `${service.name} may run there.`, 'What runs elsewhere stays.'),
+        : consequence('ok', `${service.name} can now run there.`, 'Existing tasks do not move.'),
     ]
   }
 }

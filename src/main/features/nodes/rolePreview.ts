@@ -1,4 +1,4 @@
-// What promoting or demoting a node would do: to the quorum, and to the services that ask for a role.
+// Previews how a promotion or demotion affects the quorum and services with role constraints.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { movedMeanwhile } from '../services/index.ts'
@@ -12,13 +12,13 @@ import { roleEffects, type RoleScene } from './roleEffects.ts'
 export type RoleAction = ActionOf<'node.role'>
 
 export interface Connected {
-  /** The node that the connection leads to. */
+  /** Id of the node that Swarmdeck is connected to. */
   readonly connected: string | null
 }
 
 /**
- * Errors: `engine.conflict` where the role is another than `from` by now, `swarm.quorumAtRisk` where the quorum would break
- * and it is not forced, `swarm.lastManager`.
+ * Errors: `engine.conflict` if the role no longer matches `from`; `swarm.quorumAtRisk` if an unforced demotion
+ * would break the quorum; `swarm.lastManager`.
  */
 export function rolePreview(action: RoleAction, scene: RoleScene & Connected): PreviewBody {
   const { role, from, force } = action
@@ -36,7 +36,7 @@ export function rolePreview(action: RoleAction, scene: RoleScene & Connected): P
     return {
       ...common,
       intro: '',
-      consequences: [consequence('idle', 'Nothing changes.', `${hostname} is a ${role} already.`)],
+      consequences: [consequence('idle', 'Nothing changes.', `${hostname} is already a ${role}.`)],
       destructive: false,
       typedName: null,
       note: null,

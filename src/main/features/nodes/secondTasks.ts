@@ -1,4 +1,4 @@
-// One task more for services whose tasks are all on a node that is about to be drained, and the way back after.
+// Temporarily adds a task to services that run only on a node that is about to be drained.
 import { AppError } from '../../../shared/errors.ts'
 import { passes } from '../../core/actions/follow.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,27 +12,27 @@ import type { ScaleUp } from './drainPlan.ts'
 import { followAll } from './followAll.ts'
 
 export interface SecondTasks {
-  /** To be taken before the node is drained. */
+  /** Run before the node is drained. */
   readonly before: readonly Step[]
-  /** To be taken whatever happens. */
+  /** Always runs, even after a failure. */
   readonly after: Step
-  /** What of it is still so, as a clause; empty where everything is as it was. */
+  /** Lists the services that are still scaled up, as a clause. Empty if there are none. */
   standing(): string
 }
 
-/** @param scaleUps at least one @param noted what the next program reads where this one is killed in the middle */
+/** `scaleUps` must not be empty. `journal` lets Swarmdeck find the extra tasks again after a crash. */
 export function secondTasks(scaleUps: readonly ScaleUp[], noted: NotedTasks): SecondTasks {
-  /** Those that have, or may have, one task more by our doing. */
+  /** Services that this operation has scaled up, or may have. */
   const raised = new Map<string, ScaleUp>()
   const names = listed(scaleUps.map(({ name }) => name))
   const isOne = scaleUps.length === 1
 
   return {
     before: [
-      { title: `Ask for one task more of ${names}`, take: raiseAll },
-      { title: `Wait until ${names} ${isOne ? 'runs' : 'run'} elsewhere too`, take: awaitAll },
+      { title: `Scale up ${names} by one task`, take: raiseAll },
+      { title: `Wait until ${names} also ${isOne ? 'runs' : 'run'} on another node`, take: awaitAll },
     ],
-    after: { title: `Take the second task of ${names} back`, always: true, take: lowerAll },
+    after: { title: `Scale ${names} back down`, always: true, take: lowerAll },
     standing: () => listed([...raised.values()].map(({ name, to }) => `${name} is left at ${to} replicas`)),
   }
 
@@ -53,14 +53,14 @@ export function secondTasks(scaleUps: readonly ScaleUp[], noted: NotedTasks): Se
   async function raise(engine: Engine, each: ScaleUp, signal: AbortSignal): Promise<boolean> {
     const isSecondTry = raised.has(each.id)
     raised.set(each.id, each)
-    // Before it is asked for: from then on it may be so.
+    // Record it before sending the request, in case the process is killed in between.
     noted.note(each)
     try {
       const isOurs = await scaled(engine, each.id, each.from, each.to, isSecondTry, signal)
       if (!isOurs) settled(each)
       return isOurs
     } catch (error) {
-      // Where only the answer was lost, it may have been done.
+      // If only the response was lost, the update may have been applied.
       if (!passes(error) && !signal.aborted) settled(each)
       throw error
     }
@@ -76,21 +76,21 @@ export function secondTasks(scaleUps: readonly ScaleUp[], noted: NotedTasks): Se
     const ended = yield* watch(tools, signal, followAll([...raised.values()]))
     if (ended === null) return { state: 'stopped' }
     if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
-    throw new AppError('engine.failed', `No second task runs elsewhere. ${ended.detail}.`, {
-      hint: 'Correct that, or drain without a second task first.',
+    throw new AppError('engine.failed', `The extra task did not start on another node. ${ended.detail}.`, {
+      hint: 'Fix the problem, or drain without starting a second task first.',
     })
   }
 
   async function* lowerAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
     const all = [...raised.values()]
-    if (all.length === 0) return { state: 'skipped', detail: 'Nothing to take back' }
+    if (all.length === 0) return { state: 'skipped', detail: 'Nothing to scale down' }
     const left: string[] = []
     for (const each of all) {
-      // The number that is asked for now tells whether an answer that was lost was a yes.
+      // The current replica count shows whether a request with a lost response was applied.
       const answer = yield* insist(tools, signal, (engine, limit) =>
         scaled(engine, each.id, each.to, each.from, true, limit),
       )
-      if (answer === null) return { state: 'skipped', detail: 'The cluster did not answer in time' }
+      if (answer === null) return { state: 'skipped', detail: 'The cluster did not respond in time' }
       settled(each)
       if (!answer.value) left.push(each.name)
     }
@@ -106,12 +106,12 @@ export function secondTasks(scaleUps: readonly ScaleUp[], noted: NotedTasks): Se
 }
 
 const changedByOthers = (names: readonly string[]): string =>
-  `${listed(names)} ${names.length === 1 ? 'was' : 'were'} changed by others meanwhile and left so`
+  `Skipped ${listed(names)}, which someone else has changed`
 
 /**
- * Changes the replicas where they are still `from`.
- * @param orDone whether `to` counts as done by an earlier try
- * @returns false where others changed or removed it
+ * Sets the replica count if it is still `from`.
+ * @param isRetry treats a count that is already `to` as the result of an earlier attempt
+ * @returns false if someone else changed or removed the service
  */
 async function scaled(
   engine: Engine,

@@ -1,4 +1,4 @@
-// What the failure of one node leaves of a service and of the managers, why, and what helps: by the drain's own forecast. Pure.
+// Uses the drain plan to predict how a node failure affects each service and the quorum, and suggests fixes.
 import type { Action } from '../../../shared/actions/index.ts'
 import { imageLabels } from '../../../shared/apps/appRecord.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
@@ -16,7 +16,7 @@ export type Picture = Pick<ClusterState, 'nodes' | 'services' | 'tasks' | 'backu
 export const nameOf = ({ hostname, id }: SwarmNode): string => (hostname === '' ? id.slice(0, 12) : hostname)
 export const named = (node: SwarmNode) => ({ id: node.id, name: nameOf(node) })
 
-/** Without this node too few managers are left to decide anything; false where that is so already. */
+/** Whether losing this node would break the quorum. False if the quorum is already lost. */
 export function breaksQuorum(nodes: Picture['nodes'], { manager, state }: SwarmNode): boolean {
   return manager?.reachability === 'reachable' && state === 'ready' && spare(quorumOf(nodes.values())) === 0
 }
@@ -24,15 +24,14 @@ export function breaksQuorum(nodes: Picture['nodes'], { manager, state }: SwarmN
 export const takesTasks = ({ state, availability }: SwarmNode): boolean =>
   state === 'ready' && availability === 'active'
 
-/** What would be left of one service. */
 export interface Loss {
   readonly move: Move
-  /** `fewer`: it goes on with fewer replicas. `moves`: another node takes what ends here. */
+  /** `fewer`: keeps running with fewer replicas. `moves`: other nodes take over the tasks. */
   readonly outcome: 'down' | 'interrupted' | 'fewer' | 'moves'
   readonly left: number
 }
 
-/** Jobs are told apart: their tasks are no replicas. Global services lose no more than the task of that node. */
+/** Returns null for jobs, whose tasks are not replicas. A global service loses only this node's task. */
 export function lossOf(move: Move, node: SwarmNode, ground: Ground, quorumLost: boolean): Loss | null {
   const { service, tasks, fate, alone } = move
   if (fate === 'finishes') return null
@@ -52,14 +51,14 @@ const obstacleKinds: Readonly<Partial<Record<Obstacle, FailureCause['kind']>>> =
   resources: 'room',
 }
 const obstacleRemedies: Readonly<Partial<Record<Obstacle, string>>> = {
-  platform: 'Build the image for the other nodes’ processors too.',
+  platform: 'Build the image for the other nodes’ architectures too.',
   plugin: 'Install the plugin on a second node.',
   hostPort: 'Free the port on a second node, or publish it in ingress mode.',
-  full: 'Raise its maximum of replicas per node, or add a node.',
+  full: 'Increase its maximum replicas per node, or add a node.',
   resources: 'Free capacity on another node, lower its reservation, or add a node.',
 }
 
-/** Why the tasks of a service have no place on any other node. */
+/** Explains why no other node can run the service's tasks. */
 export function placementCauses(
   { service }: Move,
   node: SwarmNode,
@@ -68,17 +67,17 @@ export function placementCauses(
   const open = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
   if (open.length === 0) {
     const remedy = 'Add a node, or activate one that is drained or paused.'
-    return [{ kind: 'onlyNode', text: 'No other node takes tasks.', remedy, action: null }]
+    return [{ kind: 'onlyNode', text: 'No other node accepts tasks.', remedy, action: null }]
   }
   if (open.every(({ obstacle }) => obstacle === 'constraints')) {
     const unmet = service.constraints.filter(
       (constraint) => !open.some((each) => meetsConstraints(each.node, [constraint])),
     )
     const which = unmet.length === 0 ? service.constraints : unmet
-    // Set by the deploy of an app: with the label alone, a node without the image would only fail its tasks.
+    // App deploys set this label. Adding it manually to a node without the image would only make tasks fail.
     if (which.some((each) => each.startsWith(`node.labels.${imageLabels}`))) {
       const remedy =
-        'Connect another node on the Nodes page, then deploy the app again: it gets the image, too.'
+        'Connect another node on the Nodes page, then deploy the app again to copy the image to it.'
       return [{ kind: 'constraint', text: `Only ${nameOf(node)} has its image.`, remedy, action: null }]
     }
     const text = `Only ${nameOf(node)} meets ${listed(which)}.`
@@ -91,7 +90,7 @@ export function placementCauses(
   return [...kinds].map(([obstacle, all]) => {
     const clauses =
       all.length > 2
-        ? [...all.slice(0, 1).map(({ why }) => why), 'others lack it too']
+        ? [...all.slice(0, 1).map(({ why }) => why), 'the other nodes are also unsuitable']
         : all.map(({ why }) => why)
     return {
       kind: obstacleKinds[obstacle] ?? 'room',
@@ -110,10 +109,10 @@ function constraintRemedy(constraints: readonly string[]): string {
     return 'Promote a second node to manager, or drop the constraint.'
   if (labels.length === constraints.length)
     return `Add the label ${listed(labels.map((each) => constraintLabel(each).replace(' = ', '=')))} to a second node.`
-  return 'Let a second node meet it, or drop the constraint.'
+  return 'Make a second node meet the constraint, or drop it.'
 }
 
-/** Everything that ties a service to this node, with what removes it. */
+/** Lists everything that ties a service to this node, each with a fix. */
 export function causesOf({ move, outcome }: Loss, scene: DrainScene): FailureCause[] {
   const { service, fate, tasks } = move
   const { node } = scene
@@ -131,11 +130,11 @@ export function causesOf({ move, outcome }: Loss, scene: DrainScene): FailureCau
     say(
       'volume',
       `Its data in ${listed(kept)} is on ${host} only.`,
-      'Keep this data on a share that other nodes reach, or let the application replicate it.',
+      'Store this data on a share that other nodes can access, or have the application replicate it.',
     )
   }
   if (service.restart === 'none' && service.mode.kind === 'replicated') {
-    const text = 'Its restart condition is none, so Docker does not start it again.'
+    const text = 'Its restart condition is none, so Docker does not restart it.'
     say('restart', text, 'Set its restart condition to any.')
   } else if (outcome === 'down') {
     const refused =
@@ -148,8 +147,8 @@ export function causesOf({ move, outcome }: Loss, scene: DrainScene): FailureCau
   if (ports.length > 0 && outcome !== 'fewer' && !causes.some(({ kind }) => kind === 'hostPort')) {
     say(
       'hostPort',
-      `It publishes ${listed(ports)} on ${host} itself, not on every node.`,
-      `Publish ${ports.length === 1 ? 'it' : 'them'} in ingress mode: then every node answers.`,
+      `It publishes ${listed(ports)} in host mode, so only on ${host}.`,
+      `Publish ${ports.length === 1 ? 'it' : 'them'} in ingress mode, so that every node accepts requests.`,
     )
   }
   if (service.mode.kind !== 'replicated' || kept.length > 0 || outcome === 'fewer') return causes
@@ -160,13 +159,18 @@ export function causesOf({ move, outcome }: Loss, scene: DrainScene): FailureCau
     say(
       'oneReplica',
       'It runs one replica.',
-      written.length === 0 ? 'Run 2 replicas.' : `Run 2 replicas if both may write to ${listed(written)}.`,
+      written.length === 0
+        ? 'Run 2 replicas.'
+        : `Run 2 replicas if both can safely write to ${listed(written)}.`,
       fits ? { label: 'Scale to 2…', action: scale } : null,
     )
   } else if (outcome === 'interrupted' && tasks > 1) {
     const action: Action = { kind: 'cluster.rebalance', services: [service.name] }
     const text = `All ${tasks} replicas are on ${host}.`
-    say('sameNode', text, 'Rebalance it, so that its replicas spread.', { label: 'Rebalance…', action })
+    say('sameNode', text, 'Rebalance it to spread its replicas across nodes.', {
+      label: 'Rebalance…',
+      action,
+    })
   }
   return causes
 }
@@ -178,6 +182,6 @@ export function managersRemedy(nodes: Picture['nodes']): string {
   const missing = 3 - all.length
   const enough = nodes.size >= 3
   return enough
-    ? `Promote ${counted(missing, 'worker')} to manager: of 3 managers, one may fail.`
-    : 'Use 3 managers: then one may fail.'
+    ? `Promote ${counted(missing, 'worker')} to manager. With 3 managers, the swarm tolerates one failure.`
+    : 'Use 3 managers, so that the swarm tolerates one failure.'
 }

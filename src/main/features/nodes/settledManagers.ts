@@ -1,4 +1,4 @@
-// Managers that have only just come back, or just become one: the lead must not move while they are.
+// Waits for new or restarted managers to catch up. The leader must not change until they have.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { managerTime } from '../../core/state/read/managerTime.ts'
@@ -7,33 +7,31 @@ import { listNodes } from '../../core/state/read/nodes.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
 /**
- * How long a manager may need to read from the leader what was decided before: some hundred entries a second, of ten
- * thousand at most, and who the other managers are is among the last; milliseconds.
+ * Time that a manager may need to replay the Raft log. It reads a few hundred entries per second, out of at most
+ * 10,000, and the list of managers is among the last.
  */
 const settlingMs = 30_000
-/** Something else may go on changing a node; then it is done all the same. */
+/** Limits the wait if something else keeps updating a node. */
 const mostMs = 45_000
-/** Milliseconds. */
 const newcomerMs = 5000
 const lookEveryMs = 500
 
-/** The nodes that are waited for. @param now the swarm's clock, milliseconds since 1970; NaN where it is not known */
+/** Selects the nodes to wait for. @param now the swarm's clock in epoch milliseconds, or NaN if unknown */
 type Unsettled = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
 
 /**
- * Resolves at once where `leaving` does not lead, else once no other manager was changed within the last
- * thirty seconds, or after 45 s.
+ * If the demoted node is the leader, waits until no other manager has changed for 30 s, but at most 45 s.
  *
- * A manager that came or was started again is called reachable and ready long before it has read who the others are. Where
- * the leader steps down meanwhile, it can answer nobody, and the two that stay never find a majority again (swarmkit, seen
- * with Engine 20.10). GET /nodes, GET /info for the clock.
+ * A new or restarted manager is reported as reachable and ready long before it knows its peers. If the leader
+ * steps down during that time, the two remaining managers never regain a majority (SwarmKit, seen with
+ * Engine 20.10).
  */
 export const managersSettled = (engine: Engine, leaving: string, signal: AbortSignal): Promise<void> =>
   untilCalm(engine, mostMs, signal, othersOf(leaving))
 
 /**
- * The same for a step, looking with each of its requests: all of it takes longer than one may.
- * @returns true at once or later, and in any case 45 s after the first look that said no
+ * A polling version of `waitForManagers` for steps, whose request timeout is shorter than the whole wait.
+ * @returns a check that passes once the managers have settled, or 45 s after it first failed
  */
 export function settling(leaving: string): (engine: Engine, signal: AbortSignal) => Promise<boolean> {
   let since: number | null = null
@@ -44,7 +42,7 @@ export function settling(leaving: string): (engine: Engine, signal: AbortSignal)
   }
 }
 
-/** Those that the lead must not move to, should `leaving` have it. */
+/** If the demoted node is the leader, selects the managers that are not ready to take over. */
 const othersOf =
   (leaving: string): Unsettled =>
   (nodes, now) => {
@@ -53,11 +51,12 @@ const othersOf =
   }
 
 /**
- * Resolves once no manager was changed within the last five seconds, or after ten.
+ * Waits until no manager has changed for 5 s, but at most 10 s.
  *
- * The next one that is promoted right after another left the leader unable to decide anything for a minute and a half ("data
- * store lock held too long", seen with Engine 20.10 on a busy machine). GET /nodes, GET /info for the clock.
- * @param known node ids of managers that are known to be settled · @param onWait told whom it waits for, each time it looked
+ * Two promotions in quick succession have blocked the leader for 90 s ("data store lock held too long", seen
+ * with Engine 20.10 on a busy server).
+ * @param known ids of managers that are known to have settled
+ * @param onWait called after each poll with the managers that have not settled yet
  */
 export const newcomersSettled = (
   engine: Engine,
@@ -99,6 +98,6 @@ async function unsettledNow(
   return unsettled(nodes, now)
 }
 
-/** One that is on its way to being a manager has the role before it is counted as one. */
+/** A node that is being promoted has the role before it has a manager status. */
 const isYoung = ({ role, manager, updatedAt }: SwarmNode, now: number, ageMs: number): boolean =>
   (manager !== null || role === 'manager') && Math.abs(now - Date.parse(updatedAt)) < ageMs

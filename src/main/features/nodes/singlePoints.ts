@@ -1,4 +1,4 @@
-// Which services and managers depend on one node alone, by the live picture. Pure.
+// Finds services and managers that depend on a single node.
 import { byName } from '../../../shared/text/byName.ts'
 import type { SinglePoint } from '../../../shared/model/failure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -19,7 +19,7 @@ import {
   managersRemedy,
 } from './serviceLoss.ts'
 
-/** What depends on one node alone: for good first, then by name. The answer stands until something changes. */
+/** Sorted by severity, then by name. Cached until the cluster state changes. */
 export const singlePoints = ({ nodes, services, tasks }: Picture): Promise<SinglePoint[]> =>
   pointsOf(tasks, services, nodes)
 
@@ -43,9 +43,9 @@ function* findSinglePoints(picture: Picture): Work<SinglePoint[]> {
         service: null,
         nodes: [named(only)],
         outcome: 'down',
-        text: `${nameOf(only)} is the only node that takes tasks`,
+        text: `${nameOf(only)} is the only node that accepts tasks`,
         effect: 'If it fails, every service is down until it is back.',
-        causes: [{ kind: 'onlyNode', text: 'No other node takes tasks.', remedy, action: null }],
+        causes: [{ kind: 'onlyNode', text: 'No other node accepts tasks.', remedy, action: null }],
       },
     ]
   }
@@ -60,14 +60,14 @@ function* findSinglePoints(picture: Picture): Work<SinglePoint[]> {
       const loss = lossOf(move, node, ground, false)
       if (loss === null || (loss.outcome !== 'down' && loss.outcome !== 'interrupted')) continue
       const { service } = move
-      // Where replicas are missing, that is the trouble, and told as such.
+      // Missing replicas are a separate problem, which is reported elsewhere.
       if (service.mode.kind === 'replicated' && move.tasks < service.mode.replicas) continue
       const causes = causesOf(loss, scene)
       const isEmpty = causes[0]?.kind === 'volume'
       const host = nameOf(node)
-      // What keeps it from another node then is the managers' own single point, told before.
+      // The loss of quorum is not added to the causes, because it has its own entry.
       const effect = quorumLost
-        ? `If ${host} fails, it is down until the node is back: no majority of managers is left to start it elsewhere.`
+        ? `If ${host} fails, it is down until the node is back: without a quorum, Docker cannot reschedule it.`
         : loss.outcome === 'down'
           ? `If ${host} fails, it is down until the node is back.`
           : isEmpty
@@ -89,7 +89,7 @@ function* findSinglePoints(picture: Picture): Work<SinglePoint[]> {
 const isAloneFor = ({ id }: SwarmNode, { tasks, runsOn }: Ground): boolean =>
   [...(tasks.get(id)?.keys() ?? [])].some((serviceId) => runsOn.get(serviceId)?.size === 1)
 
-/** The swarm itself, then what stays down, what comes back without its data, and what is down for moments. */
+/** Order: the swarm itself, lasting outages, restarts without data, then brief outages. */
 const rank = ({ service, outcome, causes }: SinglePoint): number => {
   if (service === null) return 0
   if (causes.every(({ kind }) => kind === 'oneReplica')) return 4
@@ -105,17 +105,19 @@ function managerPoints(nodes: Picture['nodes'], all: readonly SwarmNode[]): Sing
     managers === 1
       ? `${names} is the only manager`
       : managers === answering
-        ? `none of the ${managers} managers may fail`
-        : `only ${answering} of ${managers} managers answer, and none of them may fail`
+        ? `the swarm cannot tolerate losing any of its ${managers} managers`
+        : `only ${answering} of ${managers} managers are available, and the swarm cannot tolerate losing another`
   const cause =
-    managers === 2 ? 'Of 2 managers, both are needed: one more tolerates a failure.' : `${capital(text)}.`
+    managers === 2
+      ? 'With 2 managers, both are needed for a quorum (a majority). A third lets the swarm tolerate one failure.'
+      : `${capital(text)}.`
   return [
     {
       service: null,
       nodes: critical.map(named),
       outcome: 'down',
       text,
-      effect: `If ${critical.length === 1 ? 'it' : 'one'} fails, nothing can be changed and no task is started again until it is back.`,
+      effect: `If ${critical.length === 1 ? 'it' : 'one'} fails, nothing can be changed and no tasks are rescheduled until it is back.`,
       causes: [{ kind: 'managers', text: cause, remedy: managersRemedy(nodes), action: null }],
     },
   ]

@@ -1,4 +1,4 @@
-// Several nodes that are emptied at one wish: none of them counts as a place for what leaves another.
+// When nodes are drained together, none of them counts as a destination for the others' tasks.
 import { afterEach, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
@@ -33,17 +33,17 @@ const three = () => [rawNode('node1', 'leader'), rawNode('node2'), rawNode('node
 const spread = () => [rawTask('web', 1, 'node2'), rawTask('web', 2, 'node3')]
 const drain = (node: string, ...together: string[]): ActionInput => ({ kind: 'node.drain', node, together })
 
-test('draining all nodes says that nothing has a place any more, the same of each', async () => {
+test('draining all nodes gives the same warning for each of them', async () => {
   const on = await made({ nodes: three(), services: [rawService('web', 2)], tasks: spread() })
   const last = 'node1, node2 and node3 are the last active nodes.'
   expect(await said(on, drain('node2', 'id-node1', 'id-node3'))).toEqual(
-    expect.arrayContaining(['web has no other place for its task.', last]),
+    expect.arrayContaining(['web has no other node for its task.', last]),
   )
   expect(await said(on, drain('node3', 'id-node1', 'id-node2'))).toContain(last)
   expect(await said(on, drain('node1', 'id-node2', 'id-node3'))).toContain(last)
 })
 
-test('removing several says what would take everything then', async () => {
+test('removing several nodes names the only one that stays active', async () => {
   const on = await made({
     nodes: [...three(), rawNode('node4')],
     services: [rawService('web', 2)],
@@ -55,24 +55,24 @@ test('removing several says what would take everything then', async () => {
     together: ['node3', 'node4'],
     force: true,
   }
-  expect(await said(on, removal)).toContain('Without node2, node3 and node4 only node1 stays active.')
+  expect(await said(on, removal)).toContain('Without node2, node3 and node4, only node1 stays active.')
 })
 
-test('what one of them takes of the room that is left, the next one does not find', async () => {
+test('nodes drained together share the remaining capacity', async () => {
   const web = rawService('web', 2)
   web.Spec.TaskTemplate['Placement'] = { MaxReplicas: 1 }
   const on = await made({ nodes: three(), services: [web], tasks: spread() })
   expect(await said(on, drain('node2', 'node3'))).toContain('1 task moves.')
-  expect(await said(on, drain('node3', 'node2'))).toContain('web has no other place for its task.')
+  expect(await said(on, drain('node3', 'node2'))).toContain('web has no other node for its task.')
 })
 
-test('a service that runs only on them has a gap, which the first of them closes for all', async () => {
+test('only the first node reports the downtime of a service that runs solely on the drained nodes', async () => {
   const on = await made({ nodes: three(), services: [rawService('web', 2)], tasks: spread() })
   expect(await said(on, drain('node2', 'node3'))).toContain('web will be down briefly.')
   expect(await said(on, drain('node3', 'node2'))).not.toContain('web will be down briefly.')
 })
 
-test('none lets go of its tasks before the others take nothing new', async () => {
+test('a node is not drained until the others stop accepting tasks', async () => {
   const on = await made({
     nodes: three(),
     services: [rawService('web', 2)],
@@ -89,7 +89,7 @@ test('none lets go of its tasks before the others take nothing new', async () =>
   let last: StepSighting | undefined
   for await (const sighting of accepted.follow.run(on.tools, never)) {
     last = sighting
-    if (sighting.detail !== 'node2 still takes new tasks') continue
+    if (sighting.detail !== 'node2 still accepts new tasks') continue
     expect(availability('node3')).toBe('pause')
     const other = on.nodes.get('id-node2')
     if (other !== undefined) other.Spec.Availability = 'pause'
@@ -99,7 +99,7 @@ test('none lets go of its tasks before the others take nothing new', async () =>
   expect(last).toMatchObject({ state: 'converged' })
   expect(last?.steps.map(({ title }) => title)).toEqual([
     'Pause node3',
-    'Wait until the other node takes nothing new either',
+    'Wait until the other node stops accepting tasks',
     'Drain node3',
     'Wait until node3 is empty',
   ])

@@ -1,4 +1,3 @@
-// Availability and labels of a node.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import { availability } from '../../../shared/model/node.ts'
@@ -20,7 +19,7 @@ const changeIfDifferent: typeof changeNode = async (engine, reference, apply, si
   return stable(apply(node)) === stable(node.Spec) ? node : changeNode(engine, reference, apply, signal)
 }
 
-/** Changes Spec.Availability only. Errors: `engine.conflict` where it is another than `from` by now. */
+/** Changes only Spec.Availability. Errors: `engine.conflict` if it no longer matches `from`. */
 export async function setAvailability(
   engine: Engine,
   action: AvailabilityAction,
@@ -51,8 +50,8 @@ export async function setAvailability(
             kind: 'nothing',
             detail:
               action.availability === 'active'
-                ? `${name} takes tasks again`
-                : `${name} takes no new tasks; those it has go on`,
+                ? `${name} accepts tasks again`
+                : `${name} accepts no new tasks; existing tasks keep running`,
           },
     warnings: [],
     undo:
@@ -65,8 +64,8 @@ export async function setAvailability(
 }
 
 /**
- * Changes Spec.Labels only. With `from`, the difference between it and `labels` is applied, so that a label someone else
- * set meanwhile stays; a label that both touched is `engine.conflict`. Without `from`, `labels` replaces all.
+ * With `from`, applies only the difference between `from` and `labels`, which preserves concurrent changes to
+ * other labels. A concurrent change to the same label is an `engine.conflict`. Without `from`, replaces all labels.
  */
 export async function setLabels(
   engine: Engine,
@@ -102,11 +101,11 @@ export async function setLabels(
   }
 }
 
-/** An action cannot name a label called __proto__; left out of both sides, it stays on the node as it is. */
+/** Actions cannot contain a label named __proto__. Omitting it from both sides leaves it unchanged on the node. */
 const nameable = (labels: Labels): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => key !== '__proto__'))
 
-/** The labels a node has after the action. */
+/** Returns the labels that the node will have after the action. */
 export function mergedLabels(node: RawNode, { labels, from }: LabelsAction): Labels {
   if (from === undefined) return labels
   const now: Labels = node.Spec.Labels ?? {}
@@ -125,7 +124,7 @@ export function mergedLabels(node: RawNode, { labels, from }: LabelsAction): Lab
   return merged
 }
 
-/** A label may be called like what every object inherits, `constructor` for instance. */
+/** A label can have the name of an inherited property, such as `constructor`. */
 const valueOf = (labels: Labels, key: string): string | undefined =>
   Object.hasOwn(labels, key) ? labels[key] : undefined
 

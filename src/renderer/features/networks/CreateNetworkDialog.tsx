@@ -1,4 +1,3 @@
-// Creates an overlay network: what it lets through, and where its addresses come from.
 import { ActionIcon, Button, Collapse, Switch, TextInput } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { IconTrash } from '@tabler/icons-react'
@@ -17,7 +16,7 @@ import { validateAction } from '../actions/validateAction.ts'
 import { labelsOf, labelErrors } from '../nodes/labelPairs.ts'
 import classes from '../secrets/Secrets.module.css'
 
-/** @param present all networks that are there, to see what is taken */
+/** @param existing used to detect conflicting names and subnets */
 export const openCreateNetwork = (connectionId: string, present: readonly Network[]): void =>
   openDialog(
     'Create network',
@@ -60,16 +59,16 @@ export function CreateNetworkDialog({ connectionId, present, control }: CreateNe
             data-autofocus
           />
           <Switch
-            label="Encrypt what goes between nodes"
-            description="Every node must pass IP protocol 50 (ESP). It cannot be changed later."
+            label="Encrypt traffic between nodes"
+            description="Every node must allow IP protocol 50 (ESP). This setting cannot be changed later."
             {...form.checkbox('encrypted')}
           />
-          <Switch label="Let containers that are started by hand join" {...form.checkbox('attachable')} />
-          <Switch label="Internal: nothing leads out of it" {...form.checkbox('internal')} />
+          <Switch label="Allow standalone containers to attach" {...form.checkbox('attachable')} />
+          <Switch label="Internal: block external access" {...form.checkbox('internal')} />
           {!present.some(({ ingress }) => ingress) && (
             <Switch
               label="Ingress: publish ports through it"
-              description="This swarm has no ingress network, so no port is published on every node."
+              description="The ingress network makes published ports available on every node. This swarm does not have one."
               {...form.checkbox('ingress')}
             />
           )}
@@ -124,7 +123,7 @@ function Subnets({ form: { subnets }, errors, onChange }: SubnetsProps) {
             placeholder={placeholder}
             value={each[name]}
             onChange={(event) => replace(index, { [name]: event.currentTarget.value })}
-            // An empty line is not marked before something was typed.
+            // Do not flag a row that is still empty.
             error={each.subnet === '' && name === 'subnet' ? undefined : errors[`subnets.${index}.${name}`]}
             {...monoText}
           />
@@ -152,8 +151,6 @@ function Subnets({ form: { subnets }, errors, onChange }: SubnetsProps) {
     </div>
   )
 }
-
-// The form that creates a network: what was typed, what it means, and which field is wrong. Pure.
 
 interface SubnetForm {
   readonly subnet: string
@@ -184,7 +181,6 @@ const emptyNetwork: NetworkForm = {
 }
 const emptySubnet: SubnetForm = { subnet: '', gateway: '', ipRange: '' }
 
-/** @param present all networks that are there */
 function readNetwork(values: NetworkForm, present: readonly Network[]): Validated<ActionInput> {
   const subnets = values.subnets
     .map(({ subnet, gateway, ipRange }) => ({
@@ -206,7 +202,7 @@ function readNetwork(values: NetworkForm, present: readonly Network[]): Validate
   }
   const name = values.name.trim()
   return validateAction(action, {
-    name: present.some((network) => network.name === name) && `There is a network named ${name} already.`,
+    name: present.some((network) => network.name === name) && `A network named ${name} already exists.`,
     ...Object.fromEntries(faults.toReversed().map(({ field, message }) => [field, message])),
   })
 }

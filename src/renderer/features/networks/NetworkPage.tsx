@@ -1,4 +1,3 @@
-// One network: which services and containers are in it, where its addresses come from, its options.
 import { IconTrash } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { Fragment } from 'react'
@@ -61,12 +60,12 @@ function Found({ connectionId, network, users, shared }: FoundProps) {
   const { id, name } = network
   const details = useQuery({
     ...networkQuery(useClient(), connectionId, id),
-    // Containers come and go without the manager being told.
+    // Polls because the manager gets no events when containers on other nodes attach or detach.
     refetchInterval: 10_000,
   })
   const traits = networkTraits(network)
   const unfit = predefinedNetworks.has(name)
-    ? 'The engine itself made it and keeps it'
+    ? 'Predefined Docker networks cannot be removed'
     : users.length > 0
       ? `${formatList(users, 6)} ${users.length === 1 ? 'is' : 'are'} attached to it`
       : null
@@ -141,9 +140,9 @@ function Details({ connectionId, network, shared }: DetailsProps) {
   return (
     <>
       {shared.length > 0 && (
-        <Panel title="Names of several services" count={shared.length} flush>
+        <Panel title="Ambiguous DNS names" count={shared.length} flush>
           <SimpleTable
-            label="Names that stand for several services"
+            label="Names that resolve to several services"
             rows={shared}
             rowId={({ name }) => name}
             overflow="break"
@@ -154,7 +153,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
                 render: ({ name }) => <StatusWord status="warn">{name}</StatusWord>,
               },
               {
-                label: 'Requests reach any of',
+                label: 'Resolves to',
                 render: ({ services: users }) =>
                   users.map((user, index) => (
                     <Fragment key={user}>
@@ -186,7 +185,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
               mono: true,
               render: (service) => service.vip || 'none: DNS round robin',
             },
-            { label: 'Also reached as', mono: true, render: (service) => service.aliases.join(', ') },
+            { label: 'Aliases', mono: true, render: (service) => service.aliases.join(', ') },
           ]}
         />
       </Panel>
@@ -198,8 +197,8 @@ function Details({ connectionId, network, shared }: DetailsProps) {
           overflow="break"
           empty={
             unread.length === 0
-              ? 'No container is in it.'
-              : 'No container is in it on the nodes that answered.'
+              ? 'No containers are attached.'
+              : 'No containers are attached on the nodes that responded.'
           }
           columns={[
             { label: 'Container', mono: true, render: (container) => container.name },
@@ -214,9 +213,9 @@ function Details({ connectionId, network, shared }: DetailsProps) {
         />
       </Panel>
       {unread.length > 0 && (
-        <Panel title="Not looked at" count={unread.length} flush>
+        <Panel title="Nodes not checked" count={unread.length} flush>
           <SimpleTable
-            label="Nodes that were not looked at"
+            label="Nodes that were not checked"
             rows={unread}
             rowId={({ nodeId }) => nodeId}
             overflow="break"
@@ -227,7 +226,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
                   <Link to={address.node(connectionId, nodeId, 'machine')}>{hostname}</Link>
                 ),
               },
-              { label: 'Why', render: ({ why }) => why },
+              { label: 'Reason', render: ({ why }) => why },
             ]}
           />
         </Panel>
@@ -246,8 +245,8 @@ function Details({ connectionId, network, shared }: DetailsProps) {
             { label: 'Options', value: given.join(', ') || 'none' },
             { label: 'Labels', value: named.join(', ') || 'none' },
             {
-              label: 'Nodes that have it',
-              value: peers.map((peer) => peer.address).join(', ') || 'not told by this manager',
+              label: 'Peer nodes',
+              value: peers.map((peer) => peer.address).join(', ') || 'not reported by this manager',
             },
           ]}
         />

@@ -1,4 +1,3 @@
-// All networks the manager knows, and which services are in them.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMemo } from 'react'
@@ -66,8 +65,6 @@ export function NetworksPage() {
     />
   )
 }
-
-// The columns of the table of networks.
 
 function networkColumns(connectionId: string): readonly Column<NetworkRow>[] {
   return [

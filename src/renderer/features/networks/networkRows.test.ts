@@ -15,7 +15,7 @@ describe('networkRows', () => {
     expect(networkRows([front], services)[0]?.services.map((each) => each.name)).toEqual(['api', 'web'])
   })
 
-  it('finds in the ingress the services that publish ports through it', () => {
+  it('includes services with ingress-mode ports in the ingress network', () => {
     const port = { published: 80, target: 80, protocol: 'tcp' } as const
     const services = [
       service({ id: '1', name: 'web', networks: ['front'], ports: [{ ...port, mode: 'ingress' }] }),

@@ -1,15 +1,14 @@
-// Networks with the services that are attached to them.
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { sortedBy } from '../../ui/sortedBy.ts'
 
 export interface NetworkRow {
   readonly network: Network
-  /** By name. */
+  /** Sorted by name. */
   readonly services: readonly Service[]
 }
 
-/** A service names its networks by id or by name, as it was created; one that publishes ports is in the ingress, too. */
+/** A service can refer to a network by id or by name. Publishing a port also attaches it to the ingress network. */
 export function networkRows(
   networks: readonly Network[],
   services: readonly Service[],
@@ -29,7 +28,6 @@ export function networkRows(
   return rows
 }
 
-/** `attachable, encrypted`: what is special about a network. */
 export const networkTraits = (network: Network): readonly string[] => [
   ...(network.ingress ? ['ingress'] : []),
   ...(network.internal ? ['internal'] : []),

@@ -1,5 +1,5 @@
-// Activate a node; once it is, restarting what would spread onto it is offered in a notice: a dialog in this one's place
-// would lie under the pointer that has just pressed its button.
+// Activates a node, then offers to rebalance in a notification. A second dialog would open right under the
+// pointer and could be confirmed by accident.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { useState } from 'react'
@@ -58,7 +58,7 @@ function offerRebalance(connectionId: string, services: readonly string[], nodes
   notifications.hide(id)
   notifications.show({
     id,
-    title: nodes === 1 ? 'The node takes tasks again' : 'The nodes take tasks again',
+    title: nodes === 1 ? 'The node accepts tasks again' : 'The nodes accept tasks again',
     message: (
       <>
         <p>Tasks that moved away come back only when their service restarts.</p>
@@ -71,7 +71,7 @@ function offerRebalance(connectionId: string, services: readonly string[], nodes
   })
 }
 
-/** What lies unevenly once these nodes take tasks: the picture need not know yet that they do. */
+/** Treats the nodes as active, because the cluster state may not reflect the change yet. */
 function unevenWith(picture: ClusterPicture, actions: readonly Availability[]): readonly string[] {
   const activated = new Set(actions.map((each) => each.node))
   const nodes = picture.nodes.map((node) =>

@@ -1,4 +1,3 @@
-// A node that an earlier run of the program left paused: its page says so, with the ways on and back.
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -22,18 +21,18 @@ const cutOff = operation({
   undo: { kind: 'node.availability', node: 'n3', availability: 'active' },
 })
 
-it('names who had begun it, and offers to go on or to put it back', async () => {
-  if (node3 === undefined) throw new Error('there are three')
+it('shows who started the operation and offers to resume or undo it', async () => {
+  if (node3 === undefined) throw new Error('the fixture has no node3')
   const drawn = drawCluster(<CutOffNotice connectionId="c1" node={node3} />, {
     answers: { 'actions.preview': () => preview({ title: 'Asked' }) },
   })
   expect(screen.queryByRole('status')).toBeNull()
   drawn.operate(cutOff)
-  expect(await screen.findByText('Swarmdeck ended while draining node3')).toBeVisible()
-  expect(screen.getByText(/still paused: it takes no new tasks\. Begun by ana/)).toBeVisible()
+  expect(await screen.findByText('Swarmdeck quit while draining node3')).toBeVisible()
+  expect(screen.getByText(/still paused: it takes no new tasks\. Started by ana/)).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
-  await userEvent.click(screen.getByRole('button', { name: 'Put it back…' }))
-  await userEvent.click(screen.getByRole('button', { name: 'Go on draining it…' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Undo…' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Resume draining…' }))
   const asked = drawn.inputsOf('actions.preview')
   expect(asked).toContainEqual({ connectionId: 'c1', action: cutOff.undo })
   expect(asked).toContainEqual({
@@ -42,15 +41,15 @@ it('names who had begun it, and offers to go on or to put it back', async () => 
   })
 })
 
-it('says nothing of a drain that the user stopped, of another node, nor of a backup', async () => {
-  if (node3 === undefined) throw new Error('there are three')
+it('ignores drains that the user stopped, other nodes and backups', async () => {
+  if (node3 === undefined) throw new Error('the fixture has no node3')
   const drawn = drawCluster(<CutOffNotice connectionId="c1" node={node3} />)
   drawn.operate({ ...cutOff, error: null })
   drawn.operate({ ...cutOff, id: 'o2', target: { kind: 'node', id: 'n2', name: 'node2' } })
   drawn.operate({ ...cutOff, id: 'o3', action: { kind: 'swarm.backup', node: 'node3', consent: false } })
-  // What is told comes one after the other: once this one has come and gone, so have those before it.
+  // Updates arrive in order, so once this one has appeared and disappeared, the earlier ones have been processed.
   drawn.operate({ ...cutOff, id: 'o4' })
-  expect(await screen.findByText(/Swarmdeck ended/)).toBeVisible()
+  expect(await screen.findByText(/Swarmdeck quit/)).toBeVisible()
   drawn.operate({ ...cutOff, id: 'o4', error: null })
-  await waitFor(() => expect(screen.queryByText(/Swarmdeck ended/)).toBeNull())
+  await waitFor(() => expect(screen.queryByText(/Swarmdeck quit/)).toBeNull())
 })

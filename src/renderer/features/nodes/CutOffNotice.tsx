@@ -1,4 +1,4 @@
-// Tells that Swarmdeck ended in the middle of draining or removing this node, with the ways on and back.
+// Shown if Swarmdeck quit while draining or removing this node. Offers to resume or undo the operation.
 import { Button } from '@mantine/core'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -16,7 +16,7 @@ export interface CutOffNoticeProps {
   readonly node: SwarmNode
 }
 
-/** What leaves a node without new tasks. Other work on it, a backup for one, is told in the list of operations. */
+/** Covers operations that stop a node from accepting tasks. Others appear only in the operations list. */
 const doingOf = ({ action }: Operation): string | null => {
   if (action.kind === 'node.drain') return 'draining'
   return action.kind === 'node.remove' ? 'removing' : null
@@ -39,30 +39,30 @@ export function CutOffNotice({ connectionId, node }: CutOffNoticeProps) {
   const who = error?.details?.['who']
   const doing = doingOf(cutOff)
   return (
-    <div className={classes.cutOff}>
+    <div className={classes.interrupted}>
       <AttentionNotice
         tone="hold"
-        title={`Swarmdeck ended while ${doing} ${node.hostname}`}
+        title={`Swarmdeck quit while ${doing} ${node.hostname}`}
         actions={
           <>
             {again !== null && (
               <DisabledReason reason={blocked}>
                 <Button size="xs" onClick={() => act(again)}>
-                  Go on {doing} it…
+                  Resume {doing}…
                 </Button>
               </DisabledReason>
             )}
             {undo !== null && (
               <DisabledReason reason={blocked}>
                 <Button size="xs" variant="default" onClick={() => act(undo)}>
-                  Put it back…
+                  Undo…
                 </Button>
               </DisabledReason>
             )}
           </>
         }
       >
-        {detail}. Begun by {typeof who === 'string' ? who : 'someone'}{' '}
+        {detail}. Started by {typeof who === 'string' ? who : 'someone'}{' '}
         <RelativeTime at={startedAt} suffix="ago" />.
       </AttentionNotice>
     </div>

@@ -1,4 +1,3 @@
-// Drain one node or several: where each task goes, and whether what runs only there gets a second task elsewhere first.
 import { Switch } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -40,7 +39,7 @@ export function DrainDialog({ actions: asked, ...common }: DrainDialogProps) {
           {preview !== null && (preview.places ?? []).length > 0 && (
             <Switch
               label="Start a second task first"
-              description="For services that run only here, so that they stay up. Removed afterwards."
+              description="Keeps services that run only on this node available. The extra task is removed after the drain."
               checked={scaleUpFirst}
               onChange={(event) => setScaleUpFirst(event.currentTarget.checked)}
             />

@@ -1,4 +1,4 @@
-// One thing that a node's failure would do, or that depends on one node: what, why, and what removes it.
+// One effect of a node failure, or one single point of failure, with its suggested fixes.
 import type { ReactNode } from 'react'
 import type { FailureCause } from '../../../shared/model/failure.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
@@ -20,11 +20,11 @@ export function FailureItem({ tone, title, detail, remedies, action = null }: Fa
       <span className={classes.glyph}>
         <StatusGlyph status={tone} size={15} />
       </span>
-      <div className={classes.words}>
+      <div className={classes.text}>
         <div className={classes.title}>{title}</div>
         {detail !== '' && <p>{detail}</p>}
         {remedies.length > 0 && (
-          <ul className={classes.remedies} aria-label="What would help">
+          <ul className={classes.remedies} aria-label="Suggested fixes">
             {remedies.map((remedy) => (
               <li key={remedy}>{remedy}</li>
             ))}

@@ -1,4 +1,4 @@
-// The choice to go on past a refusal that can be forced. Not there until something was refused.
+// A checkbox to force an action. It appears only after an error that can be overridden.
 import { Checkbox } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -6,7 +6,7 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 export interface ForceChoiceProps {
   readonly force: boolean
   readonly onChange: (force: boolean) => void
-  /** As in `Remove it all the same`. */
+  /** For example `Demote anyway`. */
   readonly label: string
   readonly consequence: string
 }
@@ -22,7 +22,7 @@ export function ForceChoice({ force, onChange, label, consequence }: ForceChoice
   )
 }
 
-/** Where the choice stands: beneath what was refused, and among the fields once it is made. */
+/** Renders the checkbox below the error at first, and with the other fields once it is checked. */
 export function forceChoice(choice: ForceChoiceProps): {
   readonly among: (refusal: AppErrorData | null) => ReactNode
   readonly afterRefusal: (refusal: AppErrorData) => ReactNode

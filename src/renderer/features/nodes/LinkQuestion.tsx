@@ -1,4 +1,4 @@
-// What a machine asks while its link is tested, answered where the link is shown.
+// Shows a node's interactive SSH prompts, such as a one-time code, during a connection test.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -33,7 +33,7 @@ function Question({ connectionId, nodeId, question }: QuestionProps) {
     client.nodes.answerLink({ connectionId, node: nodeId, askId, answers: given }).catch(tellFailure)
   }
   return (
-    <div className={classes.question} role="group" aria-label={`${question.host} asks`}>
+    <div className={classes.question} role="group" aria-label={`Prompt from ${question.host}`}>
       {title !== '' && <p>{title}</p>}
       <QuestionFields prompts={prompts} answers={answers} onChange={setAnswers} onEnter={answer} />
       <Button onClick={answer}>Answer</Button>

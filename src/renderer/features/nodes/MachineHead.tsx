@@ -1,4 +1,3 @@
-// The head of what is read from a node's machine, with the way to read it again.
 import { Button } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import type { UseQueryResult } from '@tanstack/react-query'
@@ -7,10 +6,8 @@ import classes from './NodeMachine.module.css'
 export interface MachineHeadProps {
   readonly id: string
   readonly title: string
-  /** The button's words. */
   readonly again: string
   readonly query: Pick<UseQueryResult, 'data' | 'isFetching' | 'refetch'>
-  /** Whether the link to the node failed. */
   readonly isDown: boolean
 }
 

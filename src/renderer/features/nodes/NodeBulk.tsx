@@ -1,4 +1,4 @@
-// What can be done with one node or several: availability, role, removal.
+// Buttons that change the availability or role of one or more nodes, or remove them.
 import {
   IconArrowBigDownLine,
   IconArrowBigUpLine,
@@ -28,7 +28,7 @@ export interface NodeBulkProps {
 const icons = { active: IconPlayerPlay, pause: IconPlayerPause, drain: IconTransferOut } as const
 const order: readonly Availability[] = ['drain', 'pause', 'active']
 
-/** The buttons that change something for at least one of the nodes. */
+/** Shows only the buttons that would change at least one of the nodes. */
 export function NodeBulk({ nodes }: NodeBulkProps) {
   const connected = useClusterSelect(({ info }) => info?.nodeId ?? null)
   return (
@@ -46,7 +46,7 @@ export function NodeBulk({ nodes }: NodeBulkProps) {
   )
 }
 
-/** All but the one that takes nodes away. */
+/** All buttons except Remove. */
 export function NodeButtons({ nodes }: NodeBulkProps) {
   const managers = useClusterSelect(
     (picture) => picture.nodes.filter(({ role }) => role === 'manager').length,

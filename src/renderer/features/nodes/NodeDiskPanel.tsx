@@ -1,4 +1,4 @@
-// What Docker keeps on the node's disk: each kind with its largest part, and the way to free space.
+// Docker's disk usage on a node by category, with the largest item in each.
 import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeDisk, NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -36,14 +36,14 @@ export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) 
   const { diskUsed = null, diskTotal = null } = useFigures().nodes.get(node.id) ?? {}
   return (
     <section className={machine.section} aria-labelledby="node-disk">
-      <MachineHead id="node-disk" title="Disk" again="Count again" query={disk} isDown={isDown} />
+      <MachineHead id="node-disk" title="Disk" again="Measure again" query={disk} isDown={isDown} />
       <p>
         {diskUsed !== null && diskTotal !== null
           ? `${formatBytes(diskUsed)} of ${formatBytes(diskTotal)} used. `
           : ''}
         {disk.data !== undefined && (
           <>
-            What Docker keeps there, counted{' '}
+            Docker’s usage was measured{' '}
             <RelativeTime at={new Date(disk.dataUpdatedAt).toISOString()} suffix="ago" />.
           </>
         )}
@@ -51,15 +51,18 @@ export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) 
       {disk.data !== undefined ? (
         <DiskParts disk={disk.data} used={diskUsed} total={diskTotal} />
       ) : isDown ? (
-        <p className={machine.waiting}>It is counted once the link works.</p>
+        <p className={machine.waiting}>Connect to the node to measure its disk usage.</p>
       ) : disk.error !== null ? (
         <ErrorNotice
           error={errorData(disk.error)}
-          title={`What fills the disk of ${node.hostname} could not be counted.`}
+          title={`Could not measure the disk usage of ${node.hostname}.`}
           onRetry={() => void disk.refetch()}
         />
       ) : (
-        <LoadingRows label={`Counting on ${node.hostname}; large volumes take minutes`} rows={5} />
+        <LoadingRows
+          label={`Measuring disk usage on ${node.hostname}; large volumes can take minutes`}
+          rows={5}
+        />
       )}
       {disk.data !== undefined && (
         <div className={machine.actions}>
@@ -78,7 +81,7 @@ interface DiskPartsProps {
 
 export function DiskParts({ disk: { parts, notes }, used, total }: DiskPartsProps) {
   const counted = parts.reduce((sum, { bytes }) => sum + bytes, 0)
-  // Engines count links and sparse files their own way: the rest may be less than nothing.
+  // Docker counts links and sparse files differently from the file system, so the remainder can be negative.
   const other = used === null ? 0 : Math.max(0, used - counted)
   const rows = [
     ...parts.map(({ kind, bytes, largest }) => ({ kind: kind as string, word: words[kind], bytes, largest })),
@@ -92,7 +95,7 @@ export function DiskParts({ disk: { parts, notes }, used, total }: DiskPartsProp
           <span key={kind} data-kind={kind} style={{ width: `${(bytes / whole) * 100}%` }} />
         ))}
       </div>
-      <ul className={classes.parts} aria-label="What fills the disk">
+      <ul className={classes.parts} aria-label="Disk usage">
         {rows.map(({ kind, word, bytes, largest }) => (
           <li key={kind}>
             <span className={classes.mark} data-kind={kind} aria-hidden="true" />
@@ -105,7 +108,7 @@ export function DiskParts({ disk: { parts, notes }, used, total }: DiskPartsProp
         ))}
       </ul>
       {notes.length > 0 && (
-        <ul className={machine.notes} aria-label="What could not be counted">
+        <ul className={machine.notes} aria-label="Items that could not be measured">
           {notes.map((note) => (
             <li key={note}>
               <StatusGlyph status="warn" size={13} />

@@ -1,4 +1,3 @@
-// The facts of a node in one strip, its tasks drawn.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'

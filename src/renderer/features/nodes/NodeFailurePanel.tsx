@@ -1,4 +1,4 @@
-// What would happen if this node failed now: computed from the live picture, the same as under /api/swarm/nodes/ID/failure.
+// Shows what would happen if this node failed now. /api/swarm/nodes/ID/failure returns the same data.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import type { FailureFinding } from '../../../shared/model/failure.ts'
@@ -25,18 +25,18 @@ export function NodeFailurePanel({ connectionId, node }: Props) {
   if (node.state === 'down') {
     return (
       <p className={classes.intro}>
-        {node.hostname} is down. <Link to={address.overview(connectionId)}>Overview</Link> says what is
+        {node.hostname} is down. <Link to={address.overview(connectionId)}>Overview</Link> shows what is
         affected.
       </p>
     )
   }
   if (failure.data === undefined) {
     return failure.error === null ? (
-      <LoadingRows label="Working out what would happen" rows={3} />
+      <LoadingRows label="Analyzing the impact" rows={3} />
     ) : (
       <LoadError
         error={failure.error}
-        errorTitle={`What a failure of ${node.hostname} would mean could not be worked out.`}
+        errorTitle={`Could not analyze the impact of losing ${node.hostname}.`}
         onRetry={() => void failure.refetch()}
       />
     )
@@ -76,7 +76,7 @@ function Title({
   )
 }
 
-/** Stands on the tab where something would stay down or lose its data. */
+/** Marks the tab if a service would stay down or lose its data. */
 export function FailureMark(props: Props) {
   const { data } = useNodeFailure(props)
   const isBad = data?.findings.some(({ tone }) => tone === 'bad') === true

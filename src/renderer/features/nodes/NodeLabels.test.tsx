@@ -1,4 +1,4 @@
-// The editor of a node's labels while others change them too: what is sent is the user's own change alone.
+// The label editor must send only the user's own changes if someone else edits the labels at the same time.
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -11,7 +11,7 @@ const valueOf = (line: number) => screen.getByRole('textbox', { name: `Value of 
 const keys = () =>
   screen.getAllByRole('textbox', { name: /^Key of label/ }).map((each) => each.getAttribute('value'))
 
-it('says what the labels were when the edit began, so that one added meanwhile stays', async () => {
+it('sends the labels from the start of the edit, so that concurrent additions are kept', async () => {
   const drawn = drawCluster(labelled({ zone: 'a' }))
   await userEvent.type(valueOf(1), 'b')
   drawn.show(labelled({ zone: 'a', added: '1' }))
@@ -27,7 +27,7 @@ it('says what the labels were when the edit began, so that one added meanwhile s
   )
 })
 
-it('shows the labels as they are again once they hold the edit', async () => {
+it('returns to the live labels once they include the edit', async () => {
   const drawn = drawCluster(labelled({ zone: 'a' }))
   await userEvent.type(valueOf(1), 'b')
   expect(screen.getByRole('button', { name: 'Undo changes' })).toBeVisible()

@@ -1,4 +1,4 @@
-// Edits the labels of a node that placement rules ask for, and shows the engine's own, which only its machine can change.
+// Edits node labels. Engine labels are read-only, because they can be changed only on the node itself.
 import { Button } from '@mantine/core'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -19,13 +19,13 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
   const wanted = labelsOf(pairs)
   const isSame = sameLabels(wanted, from)
   const isWrong = Object.keys(errors).length > 0
-  const unfit = isSame && !isWrong ? 'Nothing is changed yet' : isWrong ? 'A label is not right yet' : null
+  const unfit = isSame && !isWrong ? 'No changes to save' : isWrong ? 'Fix the invalid labels first' : null
   const save = () => act({ kind: 'node.labels', node: node.id, labels: wanted, from })
   return (
     <div className={classes.labels}>
       <section className={classes.section}>
         <h2>Node labels</h2>
-        <p>Constraints ask for them as node.labels.key==value.</p>
+        <p>Use them in placement constraints as node.labels.key==value.</p>
         <KeyValueEditor
           noun="label"
           pairs={pairs}
@@ -49,7 +49,8 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
         <section className={classes.section}>
           <h2>Engine labels</h2>
           <p>
-            Set in the engine&apos;s own configuration on that machine; constraints ask for engine.labels.
+            These are set in the Docker daemon configuration on the node. Constraints refer to them as
+            engine.labels.
           </p>
           <ul className={classes.fixed}>
             {labelList(node.engineLabels).map((label) => (

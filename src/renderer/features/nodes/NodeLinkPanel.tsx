@@ -1,4 +1,4 @@
-// The link to one node: which way leads there, how it stands, why it does not work, and what can be done about that.
+// The direct connection to a node: its route, status, errors and settings.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -34,7 +34,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
   const demo = useClusterSelect(({ connection }) => connection.demo)
   const [open, setOpen] = useState<Open>(null)
   const [busy, setBusy] = useState<'test' | 'forget' | null>(null)
-  const blocked = wire.state === 'open' ? null : 'The page has lost its link to Swarmdeck'
+  const blocked = wire.state === 'open' ? null : 'The page has lost its connection to Swarmdeck'
   const { state } = link
   const failure = state.state === 'failed' ? state.error : null
   const isNone = failure?.code === 'nodeLink.none'
@@ -50,7 +50,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
 
   return (
     <section className={classes.section} aria-labelledby="node-link">
-      <h2 id="node-link">Link to this node</h2>
+      <h2 id="node-link">Connection to this node</h2>
       <p>Used for files, commands and certificates on this node.</p>
       <FactList facts={factsOf(link)} />
       <LinkQuestion connectionId={connectionId} link={link} />
@@ -73,7 +73,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
               hostKey !== null && (
                 <>
                   <Button size="xs" onClick={() => setOpen('key')}>
-                    Compare its key…
+                    Verify host key…
                   </Button>
                   <Button size="xs" variant="default" onClick={test}>
                     Test again
@@ -93,19 +93,19 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
               loading={testing}
               onClick={test}
             >
-              Test link
+              Test connection
             </Button>
           </DisabledReason>
         )}
         <DisabledReason reason={blocked}>
           <Button variant={isNone && !demo ? 'filled' : 'default'} onClick={() => setOpen('way')}>
-            Reach it another way…
+            Set custom route…
           </Button>
         </DisabledReason>
         {link.own !== null && (
           <DisabledReason reason={blocked}>
             <Button variant="subtle" color="gray" loading={busy === 'forget'} onClick={forget}>
-              Forget its own way
+              Remove custom route
             </Button>
           </DisabledReason>
         )}
@@ -142,24 +142,24 @@ function factsOf(link: NodeLink) {
         </div>
       ),
     },
-    ...(link.way === null ? [] : [{ label: 'Way', value: wayWords(link.way) }]),
+    ...(link.way === null ? [] : [{ label: 'Route', value: wayWords(link.way) }]),
     ...(link.address === ''
       ? []
       : [{ label: 'Address', value: <span className={classes.mono}>{link.address}</span> }]),
     ...(state.state === 'ready'
       ? [
           {
-            label: 'Answer',
+            label: 'Response',
             value: [
               ...(state.latencyMs === null ? [] : [formatLatency(state.latencyMs)]),
               `Engine ${state.engineVersion}`,
             ].join(', '),
           },
-          { label: 'Commands as root', value: rootWords(state.root, link.address) },
+          { label: 'Root access', value: rootWords(state.root, link.address) },
         ]
       : []),
     ...(tested === null ? [] : [{ label: 'Tested', value: <RelativeTime at={tested} suffix="ago" /> }]),
-    ...(state.state === 'untested' ? [{ label: 'Tested', value: 'Not yet since Swarmdeck started' }] : []),
+    ...(state.state === 'untested' ? [{ label: 'Tested', value: 'Not since Swarmdeck started' }] : []),
   ]
 }
 
@@ -167,7 +167,7 @@ function TriedWays({ link }: { readonly link: NodeLink }) {
   const tried = triedWays(link)
   if (tried.length === 0) return null
   return (
-    <ul className={classes.tried} aria-label="What was tried">
+    <ul className={classes.tried} aria-label="Connection attempts">
       {tried.map(({ way, address, message }) => (
         <li key={`${way} ${address} ${message}`}>
           {way}, <span className={classes.mono}>{address}</span>: {message}

@@ -1,4 +1,3 @@
-// The tab about a node's machine: each state of the link, its remedies, another way, and what the machine says.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -38,18 +37,18 @@ const draw = (link: Partial<NodeLink> | null, scene: ClusterScene = {}) => {
 }
 const press = (name: string | RegExp) => userEvent.click(screen.getByRole('button', { name }))
 
-describe('a link that is ready', () => {
-  it('says how it goes, how fast and with which rights, and what the machine says over it', async () => {
+describe('a working connection', () => {
+  it('shows the route, latency, root access and system information', async () => {
     draw({ way: 'throughManager', address: 'root@10.20.0.14 through root@10.20.0.11' })
     expect(screen.getByText('Ready')).toBeVisible()
     expect(screen.getByText(/as a jump host/)).toBeVisible()
     expect(screen.getByText('root@10.20.0.14 through root@10.20.0.11')).toBeVisible()
     expect(screen.getByText('3.2 ms, Engine 28.5.2')).toBeVisible()
-    expect(screen.getByText('Yes, the login is root')).toBeVisible()
+    expect(screen.getByText('Yes, logged in as root')).toBeVisible()
     expect(await screen.findByText('overlay2, in /var/lib/docker')).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
   })
-  it('stands beside the plugins, a line a kind', () => {
+  it('lists the plugins by type', () => {
     const plugins = [
       { type: 'Volume', name: 'vieux/sshfs:latest' },
       { type: 'Log', name: 'json-file' },
@@ -68,7 +67,7 @@ describe('a link that is ready', () => {
       'json-file',
     ])
   })
-  it('tells what fills the disk, and the way to free space', async () => {
+  it('shows disk usage and offers to free space', async () => {
     const parts = [
       { kind: 'volumes', bytes: 22 * 2 ** 30, largest: { name: 'billing_db', bytes: 14 * 2 ** 30 } },
       { kind: 'images', bytes: 2 ** 30, largest: null },
@@ -83,12 +82,12 @@ describe('a link that is ready', () => {
     expect(disk.getByText('Container logs: ops may not become root.')).toBeVisible()
     expect(disk.getByRole('button', { name: 'Free space…' })).toBeEnabled()
   })
-  it('is tested again, on a read-only connection too: a test changes nothing', async () => {
+  it('can be retested in read-only mode, because a test changes nothing', async () => {
     const drawn = draw({}, { picture: { connection: connection({ readOnly: true }) } })
-    await press('Test link')
+    await press('Test connection')
     expect(drawn.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n4', ask: true }])
   })
-  it('says what could not be read, and why', async () => {
+  it('explains which information could not be read', async () => {
     draw(
       {},
       {
@@ -99,9 +98,9 @@ describe('a link that is ready', () => {
       },
     )
     expect(await screen.findByText('The certificate: ops may not become root.')).toBeVisible()
-    expect(screen.getByText('Not known')).toBeVisible()
+    expect(screen.getByText('Unknown')).toBeVisible()
   })
-  it('whose machine cannot be read says so and tries again', async () => {
+  it('shows an error with a retry button if the system information cannot be read', async () => {
     let reads = 0
     draw(
       {},
@@ -115,14 +114,14 @@ describe('a link that is ready', () => {
         },
       },
     )
-    expect(await screen.findByText('What node4 says of itself could not be read.')).toBeVisible()
+    expect(await screen.findByText('Could not read system information from node4.')).toBeVisible()
     await press('Retry')
     expect(await screen.findByText('6.1.0')).toBeVisible()
   })
 })
 
-describe('a link that failed', () => {
-  it('says why, what was tried and what next; the machine is not asked', async () => {
+describe('a failed connection', () => {
+  it('shows the error, the attempts and a hint, and does not query the node', async () => {
     const tried = [
       { way: 'direct', address: 'root@10.20.0.14', code: 'ssh.unreachable', message: 'It does not answer.' },
       {
@@ -139,28 +138,28 @@ describe('a link that failed', () => {
     expect(notice.getByText('node4 cannot be reached.')).toBeVisible()
     expect(notice.getByText(/Check the address, the port/)).toBeVisible()
     expect(
-      within(screen.getByRole('list', { name: 'What was tried' })).getAllByRole('listitem'),
+      within(screen.getByRole('list', { name: 'Connection attempts' })).getAllByRole('listitem'),
     ).toHaveLength(2)
-    expect(screen.getByText('It is read once the link works.')).toBeVisible()
+    expect(screen.getByText('Connect to the node to see its system information.')).toBeVisible()
     await press('Test again')
     expect(drawn.inputsOf('nodes.testLink')).toHaveLength(1)
     expect(drawn.inputsOf('nodes.machine')).toEqual([])
     expect(await accessibilityFindings()).toEqual([])
   })
-  it('keeps what was read before, and says that it is old', async () => {
+  it('keeps the previous data and marks it as outdated', async () => {
     const drawn = draw({})
     expect(await screen.findByText('6.1.0')).toBeVisible()
     const links = new Map([['n4', nodeLink({ state: failed('ssh.unreachable', 'It does not answer.') })]])
     drawn.show(<NodeMachine connectionId="c1" node={node4} links={{ links, error: null }} />)
     expect(screen.getByText('6.1.0')).toBeVisible()
-    expect(screen.getByText(/before the link failed/)).toBeVisible()
+    expect(screen.getByText(/before the connection failed/)).toBeVisible()
   })
-  it('for an unknown key lets it be compared and trusted, then tests again', async () => {
+  it('lets the user verify and trust an unknown host key', async () => {
     const drawn = draw(
       { state: failed('ssh.hostKeyUnknown', 'Not known.', { details: hostKey }) },
       { answers: { 'connections.trustHostKey': () => null } },
     )
-    await press('Compare its key…')
+    await press('Verify host key…')
     expect(await screen.findByRole('dialog', { name: 'First contact with node4' })).toBeVisible()
     await userEvent.click(screen.getByLabelText('Paste what it printed'))
     await userEvent.paste(hostKey.fingerprint)
@@ -171,11 +170,11 @@ describe('a link that failed', () => {
       ]),
     )
   })
-  it('for a changed key offers no way around it', () => {
+  it('offers no way to trust a changed host key', () => {
     draw({ state: failed('ssh.hostKeyChanged', 'It changed.', { details: hostKey }) })
-    expect(screen.queryByRole('button', { name: /trust|Compare/i })).toBeNull()
+    expect(screen.queryByRole('button', { name: /trust|Verify/i })).toBeNull()
   })
-  it('because none is known is no alarm about the machine', () => {
+  it('shows no alert if there is simply no route', () => {
     draw({ way: null, address: '', state: failed('nodeLink.none', 'Not known.') })
     expect(screen.getByText('No connection to node4.')).toBeVisible()
     expect(screen.getByText('None')).toBeVisible()
@@ -183,8 +182,8 @@ describe('a link that failed', () => {
   })
 })
 
-describe('another way', () => {
-  it('begins with the connection’s login at the node’s address, and is sent to be tested', async () => {
+describe('a custom route', () => {
+  it('defaults to the cluster’s SSH user and the node’s address, and is submitted for testing', async () => {
     const endpoint = {
       kind: 'ssh',
       host: 'm',
@@ -202,11 +201,11 @@ describe('another way', () => {
       },
     )
     await waitFor(() => expect(drawn.calls.length).toBeGreaterThan(0))
-    await press('Reach it another way…')
-    const dialog = within(await screen.findByRole('dialog', { name: 'Reach node4 another way' }))
+    await press('Set custom route…')
+    const dialog = within(await screen.findByRole('dialog', { name: 'Custom route to node4' }))
     expect(dialog.getByLabelText('Host')).toHaveValue('10.20.0.14')
     expect(dialog.getByLabelText('Login')).toHaveValue('deploy')
-    await userEvent.click(dialog.getByRole('button', { name: 'Test and save way' }))
+    await userEvent.click(dialog.getByRole('button', { name: 'Test and save' }))
     await waitFor(() =>
       expect(drawn.inputsOf('nodes.setLink')).toMatchObject([
         {
@@ -218,7 +217,7 @@ describe('another way', () => {
     )
     await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
   })
-  it('that leads to another machine says so, and stays open', async () => {
+  it('shows an error and keeps the dialog open if it leads to another node', async () => {
     const drawn = draw(
       {},
       {
@@ -229,37 +228,37 @@ describe('another way', () => {
         },
       },
     )
-    await press('Reach it another way…')
+    await press('Set custom route…')
     await userEvent.type(await screen.findByLabelText('Login'), 'ops')
-    await press('Test and save way')
+    await press('Test and save')
     expect(await screen.findByText('It leads to node9, which is another node.')).toBeVisible()
     expect(drawn.inputsOf('nodes.setLink')).toHaveLength(1)
   })
-  it('marks a field that is wrong and sends nothing', async () => {
+  it('is not submitted while a field is invalid', async () => {
     const drawn = draw({})
-    await press('Reach it another way…')
-    await press('Test and save way')
+    await press('Set custom route…')
+    await press('Test and save')
     expect(await screen.findByText('Enter the login.')).toBeVisible()
     expect(drawn.inputsOf('nodes.setLink')).toEqual([])
   })
-  it('is forgotten', async () => {
+  it('can be removed', async () => {
     const own = { kind: 'local', socket: '/run/docker.sock' } as const
     const drawn = draw({ way: 'own', own }, { answers: { 'nodes.clearLink': () => nodeLink() } })
-    await press('Forget its own way')
+    await press('Remove custom route')
     expect(drawn.inputsOf('nodes.clearLink')).toEqual([{ connectionId: 'c1', node: 'n4' }])
   })
 })
 
-it('waits for the links, and says where a node is not known to them', () => {
+it('shows a loading state, then an empty state for an unknown node', () => {
   const drawn = drawCluster(
     <NodeMachine connectionId="c1" node={node4} links={{ links: null, error: null }} />,
   )
-  expect(screen.getByRole('status', { name: 'Reading the links' })).toBeVisible()
+  expect(screen.getByRole('status', { name: 'Loading connections' })).toBeVisible()
   drawn.show(<NodeMachine connectionId="c1" node={node4} links={{ links: new Map(), error: null }} />)
-  expect(screen.getByText('node4 is not known to the links yet')).toBeVisible()
+  expect(screen.getByText('No connection details for node4 yet')).toBeVisible()
 })
 
-it('the table shows how each link stands and leads to why', async () => {
+it('the table shows each connection’s status and links to the details', async () => {
   drawCluster(<NodesPage />, {
     answers: {
       'nodes.watchLinks': () => [
@@ -274,7 +273,7 @@ it('the table shows how each link stands and leads to why', async () => {
   ).toBeVisible()
 })
 
-it('the table says of a node whose disk fills why, and what helps', async () => {
+it('the table warns about a nearly full disk and offers a fix', async () => {
   const link = { kind: 'node', id: 'n2', name: 'node2' } as const
   const action = { kind: 'image.prune' as const, nodes: ['n2'], ...usualSpaceWish, typedName: '' }
   drawCluster(<NodesPage />, {
@@ -299,7 +298,7 @@ it('the table says of a node whose disk fills why, and what helps', async () => 
   expect(screen.getByRole('button', { name: 'Free space on node2…' })).toBeVisible()
 })
 
-it('all links are tested at once; what cannot be tested is told', async () => {
+it('tests all connections at once and reports errors', async () => {
   const drawn = drawCluster(<TestLinks connectionId="c1" />, {
     answers: {
       'nodes.testLink': () => {

@@ -1,4 +1,4 @@
-// The tab about the machine behind a node: the link to it, and what it says over that link.
+// The Machine tab: the direct connection to a node, and the system information read through it.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -22,13 +22,13 @@ export function NodeMachine({ connectionId, node, links: { links, error } }: Nod
     if (error !== null)
       return (
         <div className={classes.page}>
-          <ErrorNotice error={error} title="The links to the nodes could not be read." />
+          <ErrorNotice error={error} title="Could not load the node connections." />
         </div>
       )
-    if (links === null) return <LoadingRows label="Reading the links" />
+    if (links === null) return <LoadingRows label="Loading connections" />
     return (
-      <EmptyState title={`${node.hostname} is not known to the links yet`}>
-        It is noted as soon as the swarm’s nodes have been read from this connection.
+      <EmptyState title={`No connection details for ${node.hostname} yet`}>
+        They appear as soon as Swarmdeck has loaded the swarm’s node list.
       </EmptyState>
     )
   }

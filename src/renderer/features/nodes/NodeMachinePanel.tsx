@@ -1,4 +1,4 @@
-// What only the machine itself knows, read over the link to it.
+// System information that has to be read directly from the node.
 import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -22,7 +22,7 @@ export interface NodeMachinePanelProps {
   readonly link: NodeLink
 }
 
-/** Days are counted, not seconds. */
+/** The panel shows durations in days, so it does not need to update every second. */
 const clockStepMs = 60_000
 
 export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelProps) {
@@ -35,20 +35,20 @@ export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelP
   })
   return (
     <section className={classes.section} aria-labelledby="node-machine">
-      <MachineHead id="node-machine" title="Machine" again="Read again" query={machine} isDown={isDown} />
+      <MachineHead id="node-machine" title="Machine" again="Refresh" query={machine} isDown={isDown} />
       {machine.data !== undefined && isDown ? (
         <p>
-          As it was <RelativeTime at={new Date(machine.dataUpdatedAt).toISOString()} suffix="ago" />, before
-          the link failed.
+          Last read <RelativeTime at={new Date(machine.dataUpdatedAt).toISOString()} suffix="ago" />, before
+          the connection failed.
         </p>
       ) : (
-        <p>Read on {node.hostname} itself, over the link to it.</p>
+        <p>Read directly from {node.hostname}.</p>
       )}
       {machine.data !== undefined ? (
         <>
           <FactList facts={machineFacts(machine.data, now).map(shown)} />
           {machine.data.notes.length > 0 && (
-            <ul className={classes.notes} aria-label="What could not be read">
+            <ul className={classes.notes} aria-label="Information that could not be read">
               {machine.data.notes.map((note) => (
                 <li key={note}>
                   <StatusGlyph status="warn" size={13} />
@@ -59,15 +59,15 @@ export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelP
           )}
         </>
       ) : isDown ? (
-        <p className={classes.waiting}>It is read once the link works.</p>
+        <p className={classes.waiting}>Connect to the node to see its system information.</p>
       ) : machine.error !== null ? (
         <ErrorNotice
           error={errorData(machine.error)}
-          title={`What ${node.hostname} says of itself could not be read.`}
+          title={`Could not read system information from ${node.hostname}.`}
           onRetry={() => void machine.refetch()}
         />
       ) : (
-        <LoadingRows label={`Asking ${node.hostname}`} rows={6} />
+        <LoadingRows label={`Reading from ${node.hostname}`} rows={6} />
       )}
     </section>
   )

@@ -1,4 +1,4 @@
-// Everything that can be done with one node, as a menu: at the end of its row, and what the head of its page leaves out.
+// The action menu for a node, used in table rows and in the header of the node page.
 import { ActionIcon, Menu } from '@mantine/core'
 import {
   IconArrowBigDownLine,
@@ -19,11 +19,11 @@ import classes from './NodeMenu.module.css'
 
 export interface NodeMenuProps {
   readonly node: SwarmNode
-  /** Only what the buttons beside it do not offer. */
+  /** Omits the actions that already have a button next to the menu. */
   readonly rest?: boolean
 }
 
-/** A button with the menu, for the head of a node's page. */
+/** The menu with its button, for the page header. */
 export function NodeMenu(props: NodeMenuProps) {
   return (
     <Menu position="bottom-end" withinPortal>
@@ -56,7 +56,7 @@ export function NodeMenuItems({ node, rest = false }: NodeMenuProps) {
       onClick={() => act(action)}
     >
       {words}
-      {blocked === null && why !== null && <span className={classes.why}>{why}</span>}
+      {blocked === null && why !== null && <span className={classes.reason}>{why}</span>}
     </Menu.Item>
   )
   return (

@@ -1,4 +1,4 @@
-// What a node's charts leave out, as it is now: each core, load, swap and pressure.
+// Current metrics that the charts do not show: per-core usage, load, swap and pressure.
 import type { NodeFigures } from '../../../shared/model/metrics.ts'
 import { useFigures } from '../../api/figures.ts'
 import { FactStrip } from '../../ui/FactStrip.tsx'
@@ -12,7 +12,7 @@ export function NodeNow({ nodeId }: { readonly nodeId: string }) {
   if (figures === undefined) return null
   const { load, cores, perCore, pressure } = figures
   const facts = [
-    ...(perCore.length > 1 ? [{ label: 'Each core', value: <Cores perCore={perCore} /> }] : []),
+    ...(perCore.length > 1 ? [{ label: 'Per core', value: <Cores perCore={perCore} /> }] : []),
     ...(load === null
       ? []
       : [

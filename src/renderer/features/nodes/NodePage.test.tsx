@@ -1,4 +1,4 @@
-// A node's page where the node is down, left the swarm, or was removed from here.
+// The node page for a node that is down, has left the swarm or was removed.
 import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
@@ -18,7 +18,7 @@ const draw = (scene: ClusterScene = {}) =>
   )
 const picture = { nodes: [...threeManagers, node4], nodesById: new Map([['n4', node4]]) }
 
-it('of a node that is down lists what may still run there, not what had ended', async () => {
+it('lists only the tasks that may still be running on a down node', async () => {
   const lost = task({ id: 'lost', name: 'db.1', nodeId: 'n4', phase: 'ended', state: 'running' })
   const ended = task({ id: 'over', name: 'web.1', nodeId: 'n4', phase: 'ended', state: 'shutdown' })
   draw({ picture, answers: { 'nodes.tasks': () => [lost, ended] } })
@@ -27,12 +27,12 @@ it('of a node that is down lists what may still run there, not what had ended', 
   expect(screen.queryByText('web.1')).toBeNull()
 })
 
-it('does not claim that nothing runs where the swarm remembers no task', async () => {
+it('does not claim that a down node is idle if the swarm has no record of its tasks', async () => {
   draw({ picture, answers: { 'nodes.tasks': () => [] } })
   expect(await screen.findByText('node4 is down. Its containers may still run.')).toBeVisible()
 })
 
-it('names the volume that a task began without', async () => {
+it('warns about a task that started with an empty volume', async () => {
   const db = service({ id: 's1', name: 'db', withoutData: [{ task: 't1', node: 'n1', empty: true }] })
   const here = task({ id: 't1', name: 'db.1', nodeId: 'n4' })
   const ready = { ...node4, state: 'ready' } as const
@@ -62,11 +62,11 @@ it('offers to remove the entry of a node that left', async () => {
   })
   expect(await screen.findByText(left.text)).toBeVisible()
   expect(screen.getByRole('button', { name: 'Remove node4' })).toBeEnabled()
-  // Its containers ended with that.
+  // Leaving the swarm stopped its containers.
   expect(await screen.findByText('Nothing runs here now.')).toBeVisible()
 })
 
-it('leads to the list once the node was removed from here, and says so where it never was there', async () => {
+it('shows an unknown node as not found, and returns to the list after a removal', async () => {
   const drawn = draw({ picture: { nodes: threeManagers, nodesById: new Map() } })
   expect(await screen.findByText('There is no node n4')).toBeVisible()
   drawn.operate(

@@ -1,4 +1,3 @@
-// One node: facts, labels, tasks, and its availability.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { useParams, useSearchParams } from 'react-router'
@@ -65,7 +64,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   const spec = useQuery({ ...nodeInspectQuery(client, connectionId, node.id), enabled: tab === 'spec' })
   const running = live.filter((task) => task.phase === 'running').length
   const health = useClusterSelect((picture) => picture.health)
-  // Where it left the swarm, its containers went with that.
+  // If the node left the swarm, its containers were stopped at that point.
   const isDown = node.state === 'down' && !leftNodes(health).has(node.id)
   const all = remembered.data === undefined ? null : withLeftNodes(remembered.data, health)
   const unheard = isDown ? (all?.filter(mayStillRun) ?? null) : null
@@ -111,7 +110,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
               <>
                 <LoadError
                   error={remembered.error}
-                  errorTitle={`${isDown ? 'The' : 'Ended'} tasks of ${node.hostname} could not be read.`}
+                  errorTitle={`${isDown ? 'The' : 'Stopped'} tasks of ${node.hostname} could not be read.`}
                   onRetry={() => void remembered.refetch()}
                 />
                 <TaskTable
@@ -159,7 +158,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             label: 'Machine',
             command: link === null ? inspect : linkCommand(link),
             icon: (linkNow?.status === 'bad' || linkNow?.status === 'warn') && (
-              <StatusGlyph status={linkNow.status} size={13} label={`Link to it: ${linkNow.word}`} />
+              <StatusGlyph status={linkNow.status} size={13} label={`Connection: ${linkNow.word}`} />
             ),
             content: <NodeMachine connectionId={connectionId} node={node} links={nodeLinks} />,
           },

@@ -1,4 +1,4 @@
-// Beside or below the list of nodes: the figures of the marked one, what fills its disk, its largest tasks and its alerts.
+// The side pane of the node list: metrics, disk usage, largest tasks and alerts of the selected node.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
@@ -30,7 +30,7 @@ export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ reado
   const { id, hostname, nanoCpus, memoryBytes } = node
   return (
     <PaneFrame
-      label={`Figures of ${hostname}`}
+      label={`Metrics for ${hostname}`}
       status={nodeStatus(node)}
       name={hostname}
       facts={`${roleWord(node)}, ${formatCores(nanoCpus)}, ${formatBytes(memoryBytes)}`}
@@ -62,22 +62,22 @@ interface PartProps {
   readonly node: SwarmNode
 }
 
-/** Counting reads every volume, so it waits to be asked. */
+/** Measuring reads every volume, so it runs only on request. */
 function Disk({ node: { id } }: PartProps) {
   const disk = useQuery({ ...nodeDiskQuery(useClient(), useCluster().connection.id, id), enabled: false })
   const { diskUsed = null, diskTotal = null } = useFigures().nodes.get(id) ?? {}
   return (
     <section>
       <h3>
-        What fills its disk
+        Disk usage
         <span>
           {disk.data !== undefined && (
             <>
-              counted <RelativeTime at={new Date(disk.dataUpdatedAt).toISOString()} suffix="ago" />{' '}
+              measured <RelativeTime at={new Date(disk.dataUpdatedAt).toISOString()} suffix="ago" />{' '}
             </>
           )}
           <Button size="xs" variant="default" loading={disk.isFetching} onClick={() => void disk.refetch()}>
-            {disk.data === undefined ? 'Count' : 'Count again'}
+            {disk.data === undefined ? 'Measure' : 'Measure again'}
           </Button>
         </span>
       </h3>
@@ -148,7 +148,7 @@ function NodeAlerts({ node: { id } }: PartProps) {
           <StatusGlyph
             status={endedAt !== null ? 'done' : severity === 'critical' ? 'bad' : 'warn'}
             size={13}
-            label={endedAt === null ? 'firing' : 'ended'}
+            label={endedAt === null ? 'firing' : 'resolved'}
           />
           <span>{text}</span>
           <RelativeTime at={since} />

@@ -1,4 +1,4 @@
-// What the node's engine can use for volumes, networks and logs, as it tells the managers: no link is needed for it.
+// The node's volume, network and log plugins. The managers know them, so no direct connection is needed.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { FactList } from '../../ui/FactList.tsx'
 import { pluginFacts } from './machineFacts.ts'
@@ -10,9 +10,10 @@ export function NodePlugins({ node }: { readonly node: SwarmNode }) {
     <section className={classes.section} aria-labelledby="node-plugins">
       <h2 id="node-plugins">Plugins</h2>
       <p>
-        What services can use here. A volume or network driver that is missing keeps a task from starting.
+        Drivers available to services on this node. A task cannot start if its volume or network driver is
+        missing.
       </p>
-      {facts.length === 0 ? <p>The engine names none.</p> : <FactList facts={facts} />}
+      {facts.length === 0 ? <p>Docker reports no plugins.</p> : <FactList facts={facts} />}
     </section>
   )
 }

@@ -1,4 +1,4 @@
-// The tasks of a node in a row: cells while they can be told apart, else a bar; always with the count.
+// Shows a node's task count in a table row, with one cell per task or a bar if there are too many.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { Comb } from '../../ui/Comb.tsx'

@@ -1,4 +1,4 @@
-// Another way to one node: its address and login as for a connection. Tested first, and kept only where it leads there.
+// Sets a custom address and credentials for one node. They are saved only if a test reaches that node.
 import { Modal, SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { Connection, Endpoint, ConnectionDraft } from '../../../shared/model/connection.ts'
@@ -50,7 +50,7 @@ export function NodeWayDialog({ connectionId, node, link, onClose }: NodeWayDial
     <Modal
       opened
       onClose={onClose}
-      title={`Reach ${node.hostname} another way`}
+      title={`Custom route to ${node.hostname}`}
       size={560}
       withCloseButton={false}
     >
@@ -58,16 +58,12 @@ export function NodeWayDialog({ connectionId, node, link, onClose }: NodeWayDial
         form={form}
         onSubmit={save}
         onCancel={onClose}
-        submitLabel="Test and save way"
-        intro="It is tested first, and kept only where it leads to this very node. Nothing changes over there."
-        errorTitle="It was not saved."
+        submitLabel="Test and save"
+        intro="Swarmdeck tests the route and saves it only if it leads to this node. Nothing is changed on the node."
+        errorTitle="The route was not saved."
         note={form.hasSecret && secretsKept(app.data?.secrets ?? null)}
       >
-        <SegmentedControl
-          aria-label="How the node is reached"
-          {...form.field('kind')}
-          data={ENDPOINT_KINDS}
-        />
+        <SegmentedControl aria-label="Connection type" {...form.field('kind')} data={ENDPOINT_KINDS} />
         <EndpointFields {...form.endpointProps} secretKnown={link.own !== null} autoFocus />
         {form.isPending && <LinkQuestion connectionId={connectionId} link={link} />}
       </DialogForm>
@@ -75,7 +71,7 @@ export function NodeWayDialog({ connectionId, node, link, onClose }: NodeWayDial
   )
 }
 
-/** What it has already, else the connection's own login at the node's address. */
+/** Uses the existing custom route, or else the cluster's SSH settings with the node's address. */
 function initialForm(own: Endpoint | null, connection: Connection | null, node: SwarmNode): ConnectionForm {
   const named = { name: node.hostname, readOnly: false }
   if (own !== null) return formOf({ ...named, endpoint: own })

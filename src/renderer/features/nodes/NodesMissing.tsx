@@ -1,4 +1,4 @@
-// Which nodes could not be asked, why, and the way to mend the link to each.
+// Lists the nodes that could not be queried, with the error and a link to their connection settings.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
@@ -12,14 +12,14 @@ import classes from './NodesMissing.module.css'
 export interface NodesMissingProps {
   readonly connectionId: string
   readonly nodes: readonly NodeReading[]
-  /** What is missing, as in `volumes`. */
+  /** The missing data, for example `volumes`. */
   readonly what: string
   readonly onRetry: () => void
 }
 
 const isShareHang = (error: NodeReading['error']): boolean => error?.code === 'volume.mountFailed'
 
-/** Nothing where every node answered. */
+/** Renders nothing if every node responded. */
 export function NodesMissing({ connectionId, nodes, what, onRetry }: NodesMissingProps) {
   const missing = nodes.filter(({ state }) => state === 'failed')
   const [open, setOpen] = useState(false)
@@ -30,8 +30,8 @@ export function NodesMissing({ connectionId, nodes, what, onRetry }: NodesMissin
       <StatusGlyph status="warn" size={14} />
       <div className={classes.missingWords}>
         <b>
-          {missing.length} of {formatPlural(nodes.length, 'node')} could not be asked; their {what} are not
-          shown.{missing.some(({ error }) => isShareHang(error)) && ' A share is not responding.'}
+          {missing.length} of {formatPlural(nodes.length, 'node')} could not be queried, so their {what} are
+          not shown.{missing.some(({ error }) => isShareHang(error)) && ' A share is not responding.'}
         </b>
         {!isFolded && (
           <ul>
@@ -41,7 +41,7 @@ export function NodesMissing({ connectionId, nodes, what, onRetry }: NodesMissin
                 {isShareHang(error) ? (
                   error?.hint
                 ) : (
-                  <Link to={address.node(connectionId, nodeId, 'machine')}>Mend the link</Link>
+                  <Link to={address.node(connectionId, nodeId, 'machine')}>Fix the connection</Link>
                 )}
               </li>
             ))}
@@ -51,14 +51,14 @@ export function NodesMissing({ connectionId, nodes, what, onRetry }: NodesMissin
       <div className={classes.missingButtons}>
         {missing.length > 2 && (
           <Button size="xs" variant="subtle" aria-expanded={open} onClick={() => setOpen(!open)}>
-            {open ? 'Hide why' : 'Show why'}
+            {open ? 'Hide details' : 'Show details'}
           </Button>
         )}
         {!missing.every(({ error }) => isShareHang(error)) && (
           <ConnectNodesButton connectionId={connectionId} size="xs" onClosed={onRetry} />
         )}
         <Button size="xs" variant="default" onClick={onRetry}>
-          Read again
+          Refresh
         </Button>
       </div>
     </div>

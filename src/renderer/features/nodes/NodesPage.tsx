@@ -1,4 +1,3 @@
-// All nodes of the cluster in one table.
 import { useCallback, useMemo, type ReactNode } from 'react'
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -76,7 +75,7 @@ export function NodesPage() {
   const { connection, nodes, tasksByNode, health } = useCluster()
   const settled = useSettledFigures()
   const { links } = useNodeLinks(connection.id)
-  // Links that all work need no column.
+  // Hide the column if all connections work.
   const withLinks = [...(links?.values() ?? [])].some((link) => linkStatus(link.state).status !== 'ok')
   const columns = useMemo(
     () => nodeColumns(connection.id, settled).filter((column) => withLinks || column.id !== 'link'),
@@ -124,17 +123,19 @@ export function NodesPage() {
         </>
       }
       empty={
-        <EmptyState title="No nodes">A node joins with the docker swarm join line of a manager.</EmptyState>
+        <EmptyState title="No nodes">
+          To add a node, get the docker swarm join command from a manager and run it on the server.
+        </EmptyState>
       }
     />
   )
 }
 
-/** Of a node, as its figures or the network test tell. */
+/** Problems found by node metrics or the network test. */
 const isStrain = (kind: HealthReason['kind']): boolean =>
   kind === 'diskFull' || kind === 'memoryFull' || kind === 'networkBroken'
 
-/** Tasks that are over are history, not load. The same list for the same tasks, so that a row without news is not drawn again. */
+/** Excludes finished tasks. Memoized, so that unchanged rows do not rerender. */
 const loadOf = remembered((tasks: readonly Task[]) =>
   presentTasks(tasks).filter(({ phase }) => phase !== 'failed'),
 )

@@ -1,4 +1,4 @@
-// Where the tasks of a node go when it is emptied: one line a service, those without a place first.
+// Shows where each service's tasks go when a node is drained. Services that cannot be placed come first.
 import type { ServicePlace } from '../../../shared/model/operation.ts'
 import { formatCount, formatList } from '../../ui/format.ts'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
@@ -7,17 +7,16 @@ import type { StatusAndWord } from '../../ui/status.ts'
 import classes from './PlacesTable.module.css'
 
 const fates: Readonly<Record<ServicePlace['fate'], StatusAndWord>> = {
-  nowhere: { status: 'bad', word: 'No other place' },
-  partly: { status: 'warn', word: 'Not all find a place' },
-  ends: { status: 'idle', word: 'Ends' },
-  finishes: { status: 'hold', word: 'Runs to its end here' },
+  nowhere: { status: 'bad', word: 'No eligible node' },
+  partly: { status: 'warn', word: 'Only some tasks fit' },
+  ends: { status: 'idle', word: 'Stops' },
+  finishes: { status: 'hold', word: 'Runs to completion' },
   moves: { status: 'ok', word: 'Moves' },
 }
 const order = Object.keys(fates)
 
 export interface PlacesTableProps {
   readonly places: readonly ServicePlace[]
-  /** Shown only once it is asked for. */
   readonly folded?: boolean
 }
 
@@ -26,7 +25,7 @@ export function PlacesTable({ places, folded = false }: PlacesTableProps) {
   if (!folded) return <Table places={places} />
   const tasks = places.reduce((sum, place) => sum + place.tasks, 0)
   return (
-    <details className={classes.folded}>
+    <details className={classes.collapsed}>
       <summary>Where its {tasks === 1 ? 'task goes' : `${formatCount(tasks)} tasks go`}</summary>
       <Table places={places} />
     </details>
@@ -36,7 +35,7 @@ export function PlacesTable({ places, folded = false }: PlacesTableProps) {
 function Table({ places }: Pick<PlacesTableProps, 'places'>) {
   const sorted = [...places].sort((a, b) => order.indexOf(a.fate) - order.indexOf(b.fate))
   return (
-    // Scrolls where there are many, so it can be reached with the keyboard.
+    // A scrollable region must be focusable for keyboard users.
     <div className={classes.scroller} role="region" aria-label="Where its tasks go" tabIndex={0}>
       <SimpleTable
         rows={sorted}
@@ -58,11 +57,11 @@ function Table({ places }: Pick<PlacesTableProps, 'places'>) {
           },
           { label: 'Tasks', align: 'right', width: 48, render: ({ tasks }) => formatCount(tasks) },
           {
-            label: 'May go to',
+            label: 'Can move to',
             render: ({ fate, to, note }) => (
               <>
                 {to.length === 0 ? fates[fate].word : <span title={to.join(', ')}>{formatNodes(to)}</span>}
-                {/* What has no place is told among the consequences. */}
+                {/* Placement failures are already explained in the list of consequences. */}
                 {note !== '' && fate !== 'nowhere' && fate !== 'partly' && (
                   <span className={classes.note}>{note}</span>
                 )}

@@ -1,4 +1,3 @@
-// Offers to restart what lies unevenly on the nodes, so that it spreads.
 import { notifications } from '@mantine/notifications'
 import { IconScale } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
@@ -9,9 +8,9 @@ import { ToolButton } from '../../ui/ToolButton.tsx'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 
-/** With more services it takes too long to work out with each change, and waits for the click. */
+/** With more services, checking the balance on every change is too slow, so it is checked on click. */
 const mostFollowed = 500
-/** As the action takes them; those with most to move come first. */
+/** The action's limit. Services with the most tasks to move come first. */
 const mostAtOnce = 500
 const balanced = 'Already balanced'
 

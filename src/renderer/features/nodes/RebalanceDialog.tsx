@@ -1,4 +1,4 @@
-// Which services are restarted so that their tasks spread anew, one after the other.
+// Lets the user choose which services to restart in order to redistribute their tasks.
 import { Checkbox } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -9,7 +9,7 @@ type Rebalance = Extract<ActionInput, { readonly kind: 'cluster.rebalance' }>
 
 export interface RebalanceDialogProps {
   readonly connectionId: string
-  /** All that may be chosen; they are ticked. */
+  /** Lists all candidate services. They are checked initially. */
   readonly action: Rebalance
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
@@ -34,7 +34,7 @@ export function RebalanceDialog({ action: asked, ...common }: RebalanceDialogPro
       {...common}
       actions={actions}
       confirm="Rebalance"
-      provisional={isAny ? 'Rebalance' : 'Rebalance nothing'}
+      provisional={isAny ? 'Rebalance' : 'No services selected'}
       asked={isAny}
       hasField={false}
     >

@@ -1,4 +1,4 @@
-// Take a node out of the swarm: told to leave over its link, or by force where it cannot be told.
+// Removes nodes from the swarm. Offers a forced removal if a node cannot be reached.
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
@@ -26,7 +26,7 @@ export function RemoveNodeDialog({ actions: asked, ...common }: RemoveNodeDialog
     force,
     onChange: setForce,
     label: 'Remove it by force',
-    consequence: 'Removed from the swarm, but the machine still thinks it is a member.',
+    consequence: 'The node is removed from the swarm, but still considers itself a member.',
   })
   const title = useNamedTitle(common.connectionId, actions)
   return (

@@ -1,4 +1,4 @@
-// Promote or demote: where the quorum would break, going on all the same is a choice of its own, with the name typed.
+// Promotes or demotes a node. Breaking the quorum requires checking a box and typing the node's name.
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
@@ -22,8 +22,8 @@ export function RoleDialog({ action: asked, ...common }: RoleDialogProps) {
   const choice = forceChoice({
     force,
     onChange: setForce,
-    label: `${asked.role === 'manager' ? 'Promote' : 'Demote'} it all the same`,
-    consequence: 'The swarm may be left unable to change anything.',
+    label: `${asked.role === 'manager' ? 'Promote' : 'Demote'} anyway`,
+    consequence: 'The swarm may become unable to accept any changes.',
   })
   const title = useNamedTitle(common.connectionId, actions)
   return (

@@ -1,4 +1,4 @@
-// Tests the links to all nodes at once, and says how many answered; each row shows how its own stands.
+// Tests the connections to all nodes and reports how many responded.
 import { notifications } from '@mantine/notifications'
 import { IconPlugConnected } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -26,7 +26,7 @@ export function TestLinks({ connectionId }: { readonly connectionId: string }) {
   return (
     <ToolButton
       label="Test links"
-      reason={wire.state === 'open' ? mayNot : 'The page has lost its link to Swarmdeck'}
+      reason={wire.state === 'open' ? mayNot : 'The page has lost its connection to Swarmdeck'}
       busy={busy}
       onClick={test}
     >
@@ -46,11 +46,11 @@ function tellOutcome(links: readonly NodeLink[]): void {
     color: silent.length === 0 ? 'teal' : 'orange',
     title:
       silent.length === 0
-        ? `${nodes} answered`
-        : `${formatCount(links.length - silent.length)} of ${nodes} answered`,
+        ? `${nodes} responded`
+        : `${formatCount(links.length - silent.length)} of ${nodes} responded`,
     message:
       silent.length === 0
-        ? 'Every link works.'
-        : `No link to ${formatList(named)}. Open a node to see why, or to give it a way of its own.`,
+        ? 'All connections work.'
+        : `Could not connect to ${formatList(named)}. Open a node to see why or to set a custom route.`,
   })
 }

@@ -1,9 +1,8 @@
-// Nodes that are emptied at one wish: each action is told of the others, so that main counts on none of them.
+// Adds the other selected nodes to each action, so that the plan does not move tasks onto them.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
 type Emptying = Extract<ActionInput, { readonly kind: 'node.drain' | 'node.remove' }>
 
-/** The same actions, each with the nodes of the others. */
 export function goingTogether<A extends Emptying>([first, ...rest]: readonly [A, ...A[]]): readonly [
   A,
   ...A[],

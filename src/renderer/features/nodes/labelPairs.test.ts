@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { labelErrors, labelsOf, pairsOf } from './labelPairs.ts'
 
-describe('labels as lines', () => {
-  it('read the same whatever the order they came in', () => {
+describe('label rows', () => {
+  it('are sorted by key, and keys are trimmed', () => {
     expect(pairsOf({ zone: 'a', disk: 'ssd' })).toEqual([
       { key: 'disk', value: 'ssd' },
       { key: 'zone', value: 'a' },
     ])
     expect(labelsOf([{ key: ' disk ', value: 'ssd' }])).toEqual({ disk: 'ssd' })
   })
-  it('refuse a key that is empty, has spaces, or is there twice', () => {
+  it('reject empty keys, keys with spaces and duplicates', () => {
     const errors = labelErrors([
       { key: '', value: '' },
       { key: 'a b', value: '' },
@@ -19,7 +19,7 @@ describe('labels as lines', () => {
     expect(errors).toEqual({
       0: { key: 'Enter a key.' },
       1: { key: 'A key has no spaces and no =.' },
-      3: { key: 'disk is there twice.' },
+      3: { key: 'disk is used more than once.' },
     })
   })
 })

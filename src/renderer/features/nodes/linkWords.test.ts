@@ -1,4 +1,3 @@
-// How links and machines read.
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { linkCommand, linkStatus, rootWords, triedWays } from './linkWords.ts'
@@ -8,8 +7,8 @@ import { machine, nodeLink } from '../../../testing/renderer/nodeFixtures.ts'
 const failed = (error: AppError) =>
   ({ state: 'failed', testedAt: '2026-01-01T10:00:00.000Z', error: error.toData() }) as const
 
-describe('a link', () => {
-  it('that no way was ever known for has none, which is no failure', () => {
+describe('a node connection', () => {
+  it('is not shown as failed if it has no route', () => {
     expect(linkStatus(failed(new AppError('nodeLink.none', 'x')))).toEqual({ status: 'idle', word: 'None' })
     expect(linkStatus(failed(new AppError('ssh.hostKeyUnknown', 'x'))).status).toBe('warn')
     expect(linkStatus(failed(new AppError('ssh.unreachable', 'x')))).toEqual({
@@ -17,11 +16,11 @@ describe('a link', () => {
       word: 'Failed',
     })
   })
-  it('that carries no commands says so of root', () => {
-    expect(rootWords('none', 'tls a:2376')).toBe('No: commands cannot be run this way')
+  it('has no root access if it cannot run commands', () => {
+    expect(rootWords('none', 'tls a:2376')).toBe('No: this connection type cannot run commands')
     expect(rootWords('none', 'ops@a')).toMatch(/neither root nor sudo/)
   })
-  it('tells what was tried only where that was more than one way', () => {
+  it('lists its attempts only if several routes were tried', () => {
     const tried = [
       { way: 'direct', address: 'root@a', code: 'ssh.unreachable', message: 'a does not answer.' },
       { way: 'throughManager', address: 'root@a through root@m', code: 'timeout', message: 'No link.' },
@@ -29,7 +28,7 @@ describe('a link', () => {
     const link = (details: object) =>
       nodeLink({ state: failed(new AppError('ssh.unreachable', 'x', { details: { ...details } })) })
     expect(triedWays(link({ tried }))).toEqual([
-      { way: 'Straight', address: 'root@a', message: 'a does not answer.' },
+      { way: 'Direct', address: 'root@a', message: 'a does not answer.' },
       { way: 'Through the manager', address: 'root@a through root@m', message: 'No link.' },
     ])
     expect(triedWays(link({ tried: tried.slice(0, 1) }))).toEqual([])
@@ -44,12 +43,12 @@ describe('a link', () => {
     ['ops@a through me@b:2222, ops@c', 'ssh -J me@b:2222,ops@c ops@a docker info'],
     ['tls a:2376', 'docker -H tcp://a:2376 --tlsverify info'],
     ['local /run/docker.sock', 'docker info'],
-  ])('by %s is %s in a terminal', (address, command) => {
+  ])('to %s has the command %s', (address, command) => {
     expect(linkCommand({ address })).toBe(command)
   })
 })
 
-describe('a machine', () => {
+describe('machineFacts', () => {
   const now = Date.parse('2026-02-01T00:00:00.000Z')
   const read = (part: Parameters<typeof machine>[0], at = now) =>
     Object.fromEntries(
@@ -58,31 +57,33 @@ describe('a machine', () => {
         isWarning ? `! ${value}` : value,
       ]),
     )
-  it('reads in words', () => {
+  it('formats all values', () => {
     expect(read({})).toEqual({
       Certificate: expect.stringMatching(/^59 d left, until 1 Apr 2026/),
       Kernel: '6.1.0',
       'Storage driver': 'overlay2, in /var/lib/docker',
       Disk: '40 GiB free of 100 GiB',
       'Up for': '1 d 1 h',
-      Clock: 'As here',
+      Clock: 'In sync',
       Containers: '3 running of 5 containers',
     })
   })
-  it('warns of a certificate that should have been renewed, and of one that has ended', () => {
+  it('warns about overdue and expired certificates', () => {
     expect(read({}, Date.parse('2026-03-25T00:00:00.000Z'))['Certificate']).toMatch(/^! 7 d left/)
-    expect(read({}, Date.parse('2026-04-02T00:00:00.000Z'))['Certificate']).toMatch(/^! Ended on 1 Apr 2026/)
+    expect(read({}, Date.parse('2026-04-02T00:00:00.000Z'))['Certificate']).toMatch(
+      /^! Expired on 1 Apr 2026/,
+    )
     const short = { from: '2026-01-31T00:00:00.000Z', until: '2026-02-03T00:00:00.000Z' }
     expect(read({ certificate: short })['Certificate']).toMatch(/^2 d left/)
   })
-  it('warns of a full disk and of a clock that is off', () => {
+  it('warns about a full disk and clock skew', () => {
     expect(read({ disk: { totalBytes: 100 * 2 ** 30, freeBytes: 5 * 2 ** 30 } })['Disk']).toBe(
       '! 5 GiB free of 100 GiB',
     )
-    expect(read({ clockOffsetMs: 1200 })['Clock']).toBe('1.2 s ahead of this machine')
-    expect(read({ clockOffsetMs: -90_000 })['Clock']).toBe('! 1 min 30 s behind this machine')
+    expect(read({ clockOffsetMs: 1200 })['Clock']).toBe('1.2 s ahead of this computer')
+    expect(read({ clockOffsetMs: -90_000 })['Clock']).toBe('! 1 min 30 s behind this computer')
   })
-  it('says of what could not be read that it is not known', () => {
+  it('shows missing values as unknown', () => {
     const nothing = machine({
       certificate: null,
       kernel: null,
@@ -93,7 +94,7 @@ describe('a machine', () => {
       containers: null,
     })
     expect(machineFacts(nothing, now).map(({ value }) => value)).toEqual(
-      Array.from({ length: 7 }, () => 'Not known'),
+      Array.from({ length: 7 }, () => 'Unknown'),
     )
   })
 })

@@ -1,10 +1,10 @@
-// How the link to a node reads: its state as status and word, its way and what may be done there as sentences. Pure.
+// Labels for the status, route and root access of a node connection.
 import { assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { NodeLink, NodeLinkState, NodeWay } from '../../../shared/model/nodeLink.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
 
-/** As in the table's column; a node that no way leads to is not broken, it has none. */
+/** A node without a route is shown as `None` instead of as failed. */
 export function linkStatus(state: NodeLinkState): StatusAndWord {
   switch (state.state) {
     case 'untested':
@@ -12,7 +12,7 @@ export function linkStatus(state: NodeLinkState): StatusAndWord {
     case 'testing':
       return { status: 'busy', word: 'Testing' }
     case 'asking':
-      return { status: 'warn', word: 'Asking' }
+      return { status: 'warn', word: 'Prompt' }
     case 'ready':
       return { status: 'ok', word: 'Ready' }
     case 'failed':
@@ -24,34 +24,34 @@ export function linkStatus(state: NodeLinkState): StatusAndWord {
 
 function failedStatus(code: ErrorCode): StatusAndWord {
   if (code === 'nodeLink.none') return { status: 'idle', word: 'None' }
-  // Nothing is broken: the machine waits for the user.
+  // These are not failures. The connection is waiting for the user.
   if (code === 'ssh.hostKeyUnknown') return { status: 'warn', word: 'New key' }
   if (code === 'ssh.secretNeeded' || code === 'ssh.passphraseNeeded')
-    return { status: 'warn', word: 'Asking' }
+    return { status: 'warn', word: 'Prompt' }
   return { status: 'bad', word: 'Failed' }
 }
 
-/** The order in the table: what needs a hand first. */
-export const linkOrder = ['Failed', 'New key', 'Asking', 'Testing', 'None', 'Untested', 'Ready'] as const
+/** Sort order in the table: statuses that need attention come first. */
+export const linkOrder = ['Failed', 'New key', 'Prompt', 'Testing', 'None', 'Untested', 'Ready'] as const
 
 const ways: Readonly<Record<NodeWay, string>> = {
-  connection: 'The connection itself leads to this node',
-  direct: 'Straight to its address, with the login of this connection',
-  throughManager: 'Through the connected manager as a jump host, with the same login',
-  own: 'A way given for this node',
+  connection: 'The cluster connection goes to this node',
+  direct: 'Directly to its address, with the cluster’s credentials',
+  throughManager: 'Through the connected manager as a jump host, with the same credentials',
+  own: 'Custom route for this node',
 }
 export const wayWords = (way: NodeWay): string => ways[way]
 
 const rights: Readonly<Record<Extract<NodeLinkState, { state: 'ready' }>['root'], string>> = {
-  root: 'Yes, the login is root',
-  sudo: 'Yes, by sudo',
-  none: 'No: neither root nor sudo, or it asks for a password that is not known',
+  root: 'Yes, logged in as root',
+  sudo: 'Yes, with sudo',
+  none: 'No: the user has neither root nor sudo access, or sudo needs a password that Swarmdeck does not have',
 }
-/** @param address of the link: some ways carry no commands at all */
+/** TLS and demo connections cannot run commands at all. */
 export const rootWords = (root: keyof typeof rights, address: string): string =>
-  /^(?:tls|demo) /.test(address) ? 'No: commands cannot be run this way' : rights[root]
+  /^(?:tls|demo) /.test(address) ? 'No: this connection type cannot run commands' : rights[root]
 
-/** One try of a test that failed, as its error tells it. */
+/** One attempt of a failed connection test, taken from the error details. */
 export interface Tried {
   readonly way: string
   readonly address: string
@@ -59,13 +59,13 @@ export interface Tried {
 }
 
 const shortWays: Readonly<Record<string, string>> = {
-  connection: 'By the connection',
-  direct: 'Straight',
+  connection: 'Cluster connection',
+  direct: 'Direct',
   throughManager: 'Through the manager',
-  own: 'By its own way',
+  own: 'Custom route',
 }
 
-/** What was tried, where it was more than one way. */
+/** Empty unless more than one route was tried. */
 export function triedWays(link: NodeLink): readonly Tried[] {
   if (link.state.state !== 'failed') return []
   const tried: unknown = link.state.error.details?.['tried']
@@ -78,14 +78,14 @@ export function triedWays(link: NodeLink): readonly Tried[] {
   return all.length > 1 ? all : []
 }
 
-/** What asks the node's engine about itself in a terminal, by the way of the link. */
+/** The shell command that runs `docker info` on the node over the same route. */
 export function linkCommand({ address }: Pick<NodeLink, 'address'>): string {
   const [target = '', through = ''] = address.split(' through ')
   if (target.startsWith('tls '))
     return shellLine(['docker', '-H', `tcp://${target.slice(4)}`, '--tlsverify', 'info'])
   if (!target.includes('@')) return 'docker info'
   const jump = through === '' ? [] : ['-J', through.replaceAll(', ', ',')]
-  // Only as a URL does a destination take its port along.
+  // ssh accepts a port in the destination only in URL form.
   const hasPort = /:\d+$/.test(target) && (target.match(/:/g)?.length === 1 || target.includes(']:'))
   return shellLine(['ssh', ...jump, hasPort ? `ssh://${target}` : target, 'docker', 'info'])
 }

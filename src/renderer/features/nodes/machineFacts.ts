@@ -1,4 +1,4 @@
-// The facts of a machine in words, and which of them need a hand. Pure.
+// Formats a node's system information and flags values that need attention.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
 import { formatBytes, formatExact, formatPlural, formatSeconds } from '../../ui/format.ts'
@@ -10,12 +10,12 @@ export interface MachineFact {
   readonly isWarning: boolean
 }
 
-/** Images and logs need room; below this an engine soon fails in odd ways. */
+/** Images and logs need space. Below this, Docker soon fails in unexpected ways. */
 const littleDisk = 0.1
-/** Certificates and Raft bear little more. */
+/** Certificates and Raft tolerate little more skew than this. */
 const muchOffsetMs = 2000
 
-/** @param now milliseconds since the epoch; what is not known reads as such */
+/** @param now milliseconds since the epoch */
 export function machineFacts(machine: NodeMachine, now: number): readonly MachineFact[] {
   const { disk, containers, uptimeSeconds, storageDriver, dockerRootDir } = machine
   return [
@@ -53,7 +53,7 @@ function certificateFact({ certificate }: NodeMachine, now: number): MachineFact
   const until = formatExact(certificate.until)
   return fact(
     'Certificate',
-    left <= 0 ? `Ended on ${until}` : `${leftWords(left)} left, until ${until}`,
+    left <= 0 ? `Expired on ${until}` : `${leftWords(left)} left, until ${until}`,
     left <= 0 || (row?.isLate ?? false),
   )
 }
@@ -61,9 +61,9 @@ function certificateFact({ certificate }: NodeMachine, now: number): MachineFact
 function clockFact(offsetMs: number | null): MachineFact {
   if (offsetMs === null) return fact('Clock', null)
   const off = Math.abs(offsetMs)
-  if (off < 500) return fact('Clock', 'As here')
+  if (off < 500) return fact('Clock', 'In sync')
   const by = off < 10_000 ? `${Math.round(off / 100) / 10} s` : formatSeconds(off / 1000)
-  return fact('Clock', `${by} ${offsetMs > 0 ? 'ahead of' : 'behind'} this machine`, off >= muchOffsetMs)
+  return fact('Clock', `${by} ${offsetMs > 0 ? 'ahead of' : 'behind'} this computer`, off >= muchOffsetMs)
 }
 
 const pluginKinds: Readonly<Record<string, string>> = {
@@ -73,7 +73,7 @@ const pluginKinds: Readonly<Record<string, string>> = {
   Authorization: 'Access',
 }
 
-/** One line a kind, those that come with Docker and those that were installed alike. */
+/** One row per plugin type, including both built-in and installed plugins. */
 export function pluginFacts(
   plugins: SwarmNode['plugins'],
 ): ReadonlyArray<{ readonly label: string; readonly value: string }> {
@@ -86,6 +86,6 @@ export function pluginFacts(
 
 const fact = (label: string, value: string | null, isWarning = false): MachineFact => ({
   label,
-  value: value ?? 'Not known',
+  value: value ?? 'Unknown',
   isWarning,
 })

@@ -1,4 +1,3 @@
-// The columns of the table of nodes.
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -23,14 +22,14 @@ import { NodeTasks } from './NodeTasks.tsx'
 import { availabilityWord, labelList, roleWord } from './nodeWords.ts'
 import classes from './NodesPage.module.css'
 
-/** A node and the tasks on it that are not over. */
+/** A node with its unfinished tasks. */
 export interface NodeRow {
   readonly node: SwarmNode
   readonly tasks: readonly Task[]
   readonly running: number
-  /** null while it is not known. */
+  /** Null while loading. */
   readonly link: NodeLink | null
-  /** What its figures say against it. */
+  /** A disk, memory or network problem on this node. */
   readonly strain: HealthReason | null
 }
 
@@ -47,7 +46,7 @@ export const nodeStatusOrder = [
 
 export const statusOfRow = ({ node, running }: NodeRow) => nodeStatus(node, running)
 
-/** @param settled what the columns of measured figures sort by */
+/** @param settled the values by which the metric columns are sorted */
 export function nodeColumns(connectionId: string, settled: SettledFigures): readonly Column<NodeRow>[] {
   return [
     {
@@ -66,7 +65,7 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
       id: 'name',
       label: 'Name',
       width: 104,
-      // With room to spare: host names are rich in digits, which are wide, and often differ only at their end.
+      // Adds some slack, because hostnames contain many digits, which are wide, and often differ only at the end.
       characters: ({ node }) => node.hostname.length + 2,
       hideable: false,
       sortBy: ({ node }) => node.hostname,
@@ -140,14 +139,14 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
     },
     {
       id: 'link',
-      label: 'Link',
+      label: 'Connection',
       width: 96,
       priority: 1,
       sortBy: ({ link }) =>
         link === null ? null : linkOrder.findIndex((each) => each === linkStatus(link.state).word),
       text: ({ link }) => (link === null ? '' : linkStatus(link.state).word),
       cell: ({ node, link }) => {
-        if (link === null) return <Dash label="not known" />
+        if (link === null) return <Dash label="unknown" />
         const { status, word } = linkStatus(link.state)
         return (
           <RowLink
@@ -203,10 +202,10 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
   ]
 }
 
-/** Restarts of the tasks that are on it now. */
+/** Counts only the tasks that are currently on the node. */
 const restartsOn = ({ tasks }: NodeRow): number => tasks.reduce((sum, task) => sum + task.restarts, 0)
 
-/** The engine's own message where a node does not answer. */
+/** Shows Docker's message for an unresponsive node, or else the node's health problem. */
 export function nodeReason(row: NodeRow): RowReason | null {
   const { status } = statusOfRow(row)
   if (status === 'bad') return row.node.message === '' ? null : { status, text: row.node.message }
@@ -225,7 +224,7 @@ export function nodeReason(row: NodeRow): RowReason | null {
   }
 }
 
-/** What would help, as a link in the line that tells why. */
+/** The suggested fix, shown as an inline link. */
 function ReasonAction({ label, action }: NonNullable<HealthReason['action']>) {
   const act = useAct()
   if (useBlocked() !== null) return null

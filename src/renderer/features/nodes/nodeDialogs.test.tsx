@@ -1,5 +1,3 @@
-// The dialogs of a node's life against a client that answers like the program: what can be forced, where tasks go, what
-// is offered after a node came back.
 import { MantineProvider } from '@mantine/core'
 import { ModalsProvider } from '@mantine/modals'
 import { Notifications, notifications } from '@mantine/notifications'
@@ -68,14 +66,14 @@ function open(
 ) {
   const run = vi.fn((asked: Asked) => Promise.resolve(asked))
   const ask = vi.fn(async ({ action }: Asked) => answer(action))
-  // The dialogs call only these; a whole client would hide that.
+  // A partial client makes clear that the dialogs call only these methods.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
     connections: { watch: () => always([{ connection: connection(), glance }]) },
     cluster: { watch: () => always(change({ reset: true, ...picture })) },
     actions: { watch: () => always(), preview: ask, run },
   } as unknown as Client
-  // They live outside React, and so outlive a test.
+  // Notifications are stored outside React, so they would leak between tests.
   notifications.clean()
   const onClose = vi.fn()
   const onTitle = vi.fn()
@@ -98,14 +96,14 @@ const refused = (code: 'swarm.quorumAtRisk' | 'nodeLink.none' | 'swarm.lastManag
 
 describe('demoting', () => {
   const demotion: ActionInput = { kind: 'node.role', node: 'n3', role: 'worker', from: 'manager' }
-  it('that breaks the quorum is a choice of its own, and needs the name typed', async () => {
+  it('requires force and the typed name if it breaks the quorum', async () => {
     const dialog = open([demotion], (action) => {
       if (action.kind !== 'node.role' || action.force !== true) throw refused('swarm.quorumAtRisk', true)
       return preview({ title: 'Demote node3 to worker?', confirm: 'Demote node3', typedName: 'node3' })
     })
     expect(await screen.findByText('This would break it.')).toBeVisible()
     expect(await button('Demote n3')).toBeDisabled()
-    const force = screen.getByRole('checkbox', { name: 'Demote it all the same' })
+    const force = screen.getByRole('checkbox', { name: 'Demote anyway' })
     expect(force).not.toBeChecked()
     await userEvent.click(force)
     const confirm = await button('Demote node3')
@@ -118,7 +116,7 @@ describe('demoting', () => {
       action: { ...demotion, force: true },
     })
   })
-  it('of the last manager offers no force', async () => {
+  it('does not offer force for the last manager', async () => {
     open([demotion], () => {
       throw refused('swarm.lastManager', false)
     })
@@ -134,7 +132,7 @@ describe('draining', () => {
     { service: 'agent', tasks: 1, fate: 'ends', to: [], note: 'One runs on each node.' },
     { service: 'backup', tasks: 1, fate: 'finishes', to: [], note: 'The drain waits for it.' },
   ]
-  it('shows where each task may go, what has no place first', async () => {
+  it('shows where tasks can move, with unplaceable services first', async () => {
     open([{ kind: 'node.drain', node: 'n3' }], () => preview({ places }))
     const region = await screen.findByRole('region', { name: 'Where its tasks go' })
     const rows = within(region)
@@ -142,13 +140,13 @@ describe('draining', () => {
       .slice(1)
       .map((row) => row.textContent)
     expect(rows).toEqual([
-      'db1No other place',
-      'agent1EndsOne runs on each node.',
-      'backup1Runs to its end hereThe drain waits for it.',
+      'db1No eligible node',
+      'agent1StopsOne runs on each node.',
+      'backup1Runs to completionThe drain waits for it.',
       'web2node1 and node2',
     ])
   })
-  it('with second tasks asks again and runs it so', async () => {
+  it('updates the preview and the action when scaling up first is turned on', async () => {
     const dialog = open([{ kind: 'node.drain', node: 'n3', from: 'active' }], (action) =>
       preview({ places, commands: [JSON.stringify(action)] }),
     )
@@ -163,7 +161,7 @@ describe('draining', () => {
       scaleUpFirst: true,
     })
   })
-  it('several nodes names them by what main calls them, and tells main of each which others go', async () => {
+  it('uses the names from the previews for several nodes, and lists the other nodes in each action', async () => {
     const dialog = open(
       [
         { kind: 'node.drain', node: 'n2' },
@@ -184,7 +182,7 @@ describe('draining', () => {
 })
 
 describe('removing', () => {
-  it('without a link says so, and removes by force only where that is chosen', async () => {
+  it('forces the removal of an unreachable node only if the user chooses to', async () => {
     const dialog = open([{ kind: 'node.remove', node: 'n3' }], (action) => {
       if (action.kind !== 'node.remove' || action.force !== true) throw refused('nodeLink.none', true)
       return preview({ title: 'Remove node3?', confirm: 'Remove node3', typedName: 'node3' })
@@ -217,7 +215,7 @@ describe('activating', () => {
       ? preview({ title: 'Rebalance?', confirm: `Rebalance ${action.services.join(' and ')}` })
       : preview({ title: 'Activate node2?', confirm: 'Activate node2' })
 
-  it('offers to spread what lies unevenly then, and only what is ticked is restarted', async () => {
+  it('offers to rebalance, and restarts only the checked services', async () => {
     const dialog = open([activate], answer, { nodes, services, tasks: piled })
     await userEvent.click(await button('Activate node2'))
     await waitFor(() => expect(dialog.onClose).toHaveBeenCalled())
@@ -232,7 +230,7 @@ describe('activating', () => {
       { kind: 'cluster.rebalance', services: ['web'] },
     ])
   })
-  it('closes where everything lies evenly', async () => {
+  it('does not offer to rebalance if all services are balanced', async () => {
     const dialog = open([activate], answer, { nodes, services, tasks: [] })
     await userEvent.click(await button('Activate node2'))
     await waitFor(() => expect(dialog.onClose).toHaveBeenCalled())

@@ -1,23 +1,22 @@
-// Labels while they are edited. What they were when that began is kept with them: others may change them meanwhile.
+// State of the label editor. It keeps the original labels, because someone else may change them during the edit.
 import { useState } from 'react'
 import type { KeyValue } from '../../ui/KeyValueEditor.tsx'
 import { hasArrived, labelsOf, pairsOf, sameLabels, type Labels } from './labelPairs.ts'
 
 export interface LabelEdit {
-  /** The lines of the editor. */
   readonly pairs: readonly KeyValue[]
-  /** What the user saw when the edit began: only the difference to it is theirs. */
+  /** The labels when the edit started. Only the difference from them is the user's change. */
   readonly from: Labels
   readonly edited: boolean
   readonly change: (pairs: readonly KeyValue[]) => void
   readonly discard: () => void
 }
 
-/** @param live as they are now; an edit ends once they hold it */
+/** @param live the current labels. The edit ends once they include it. */
 export function useLabelEdit(live: Labels): LabelEdit {
   const [edit, setEdit] = useState<Pick<LabelEdit, 'pairs' | 'from'> | null>(null)
   const [seen, setSeen] = useState(live)
-  // Only when they change: while one types, a line may read like another on its way.
+  // Check only when the live labels change, because a half-typed row can match them by coincidence.
   if (!sameLabels(seen, live)) {
     setSeen(live)
     if (edit !== null && hasArrived(edit.from, labelsOf(edit.pairs), live)) setEdit(null)

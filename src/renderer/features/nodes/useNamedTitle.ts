@@ -1,11 +1,11 @@
-// The title of a dialog about nodes before main has said it, or where it never does: with host names instead of ids.
+// A dialog title with hostnames instead of ids, shown while the preview loads or if it fails.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { nodeOf, useLivePictures } from '../../api/cluster.ts'
 import { provisionalTitle } from '../actions/actionWords.ts'
 
 type OnNode = Extract<ActionInput, { readonly node: string }>
 
-/** As in `Remove node3`. */
+/** For example `Remove node3`. */
 export function useNamedTitle(connectionId: string, actions: readonly [OnNode, ...OnNode[]]): string {
   const picture = useLivePictures().find(({ connection }) => connection.id === connectionId)
   const named = (action: OnNode): OnNode => ({

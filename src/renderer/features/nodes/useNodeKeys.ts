@@ -1,4 +1,4 @@
-// What single keys do with a node, in its row and on its page; frame/shortcuts.ts lists them.
+// Single-key shortcuts for a node's row and page. They are listed in frame/shortcuts.ts.
 import { useCallback } from 'react'
 import { useNavigate } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/node.ts'

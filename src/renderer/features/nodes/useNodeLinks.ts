@@ -1,4 +1,4 @@
-// The links to the nodes of the cluster at hand, kept live while somebody looks.
+// Subscribes to the status of a cluster's node connections.
 import { useCallback, useMemo } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatest } from '../../api/useLatest.ts'
 
 export interface NodeLinks {
-  /** By node id; null until the first answer. */
+  /** Keyed by node id. Null while loading. */
   readonly links: ReadonlyMap<string, NodeLink> | null
   readonly error: AppErrorData | null
 }

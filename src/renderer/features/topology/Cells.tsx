@@ -1,4 +1,4 @@
-// Tasks as cells within the map, in the colour of what is selected; a bar where there are too many to tell apart.
+// Draws tasks as cells that are colored by the selection, or as a bar if there are too many.
 import type { Task } from '../../../shared/model/task.ts'
 import { CombCell } from '../../ui/CombCell.tsx'
 import { combLayout, hexagonPath } from '../../ui/hexagon.ts'
@@ -19,7 +19,7 @@ function weightOf({ serviceId, nodeId }: Task, focus: Focus | null): Weight {
 export interface CellsProps {
   readonly tasks: readonly Task[]
   readonly focus: Focus | null
-  /** The upper left corner, or the upper right one where `fromRight`. */
+  /** The upper left corner, or the upper right corner if `fromRight` is set. */
   readonly x: number
   readonly y: number
   readonly width: number
@@ -28,11 +28,11 @@ export interface CellsProps {
   readonly fromRight?: boolean
 }
 
-/** They shrink down to a radius of 3.4 before they become a bar. */
+/** Cells shrink to a radius of 3.4 px before they are replaced by a bar. */
 export function Cells({ tasks, focus, x, y, width, height, radius, fromRight = false }: CellsProps) {
   if (tasks.length === 0) return null
   const sizes = [radius, radius * 0.75, 4.4, 3.4].filter((size) => size <= radius)
-  // Far too many to try.
+  // Skip the layout if the cells clearly cannot fit.
   const isCrowd = tasks.length > (width / 6) * Math.max(1, height / 5)
   const fitting = (isCrowd ? [] : sizes)
     .map((size) => ({ size, layout: combLayout(tasks.length, size, width) }))

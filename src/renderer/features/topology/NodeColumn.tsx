@@ -1,4 +1,4 @@
-// The column of nodes: cards with their tasks and load, or lines where there are many.
+// Draws nodes as cards with their tasks and load, or as compact rows if there are many.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useFigures } from '../../api/figures.ts'
@@ -91,7 +91,7 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   const name = fitText(row.name, textWidth - 34, 13, 600, 'middle')
   const status = node === undefined ? null : nodeStatus(node)
   const top = row.y + (isTall ? row.height / 2 - 13 : row.height / 2 - 3)
-  // Of a selected service, the tasks that are here are named.
+  // If a service is selected, name its tasks on this node.
   const own =
     focus !== null && focus.only === null && focus.chosen.size === 1
       ? tasks.filter(({ serviceId }) => focus.chosen.has(serviceId))
@@ -159,7 +159,7 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   )
 }
 
-/** As it is now; what it has where nothing is measured. Follows the figures by itself: the map stays as it is. */
+/** Shows current usage, or total memory without metrics. Subscribes on its own, so the map does not rerender. */
 function NodeLoad({
   node,
   x,
@@ -192,7 +192,7 @@ function NodeLoad({
   )
 }
 
-/** `shop_api.3` → `api.3`; the id behind a global service's task says nothing. */
+/** `shop_api.3` → `api.3`. Also strips the node id from the name of a global task. */
 const withoutStack = (name: string): string => name.replace(/^[^_.]*_/, '').replace(/\.[a-z0-9]{25}$/, '')
 
 function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { readonly zone: string }) {
@@ -251,7 +251,7 @@ function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { re
   )
 }
 
-/** To `concat` to: it copies whole lists, where `flatMap` goes through each task of a large zone. */
+/** Base for `concat`, which copies whole arrays and is faster than `flatMap` for large zones. */
 const noTasks: readonly Task[] = []
 
 function ZoneHead({

@@ -1,4 +1,4 @@
-// The bar under the map: what the selected thing reaches, and what can be done with it. It keeps its place without a selection.
+// The bar below the map with the selection's summary and actions. It stays visible without a selection.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -20,8 +20,7 @@ export function SelectionBar({ topology, selected, onClear }: SelectionBarProps)
   if (selected === null || sentence === null) {
     return (
       <div className={classes.foot}>
-        Select something to see what it is connected with. Arrow keys move along columns and lines, Enter
-        opens.
+        Select an item to see its connections. Use the arrow keys to move and Enter to open.
       </div>
     )
   }

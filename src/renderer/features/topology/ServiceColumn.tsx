@@ -1,4 +1,4 @@
-// The column of services: a box for each stack, folded where there are many.
+// Draws services in one box per stack. Stacks are collapsed if there are many services.
 import { formatCount, formatPlural } from '../../ui/format.ts'
 import { serviceStatus } from '../../ui/status.ts'
 import { Cells } from './Cells.tsx'
@@ -8,7 +8,7 @@ import { fitText } from './textFit.ts'
 import type { Focus, LinkedService } from './topology.ts'
 import classes from './Topology.module.css'
 
-/** The stack's name stands before its services; the rest of the row is theirs. */
+/** Width of the stack name to the left of its services. */
 const labelWidthOf = (width: number): number => (width < 300 ? 78 : 92)
 
 export function Stack({ box, ...drawing }: Drawing & { readonly box: StackBox }) {

@@ -1,5 +1,5 @@
-// Networks, services and nodes in three columns, with lines between what is connected. One stop for the Tab key: arrows move
-// within a column and along the lines, Enter opens, Esc clears.
+// Draws networks, services and nodes in three columns, joined by lines. The map has one tab stop: arrow keys
+// move within a column and along the lines, Enter opens an item and Esc clears the selection.
 import { memo, useLayoutEffect, useMemo, useRef, type KeyboardEvent, type RefObject } from 'react'
 import { formatCount, formatPlural } from '../../ui/format.ts'
 import { headHeight, inSight, linesOf, neighbourOf, type Layout, type Row } from './layout.ts'
@@ -13,7 +13,7 @@ import classes from './Topology.module.css'
 export interface TopologyMapProps {
   readonly topology: Topology
   readonly layout: Layout
-  /** Pixels from the top that are in sight, with some to spare. */
+  /** The visible vertical range in pixels, including some overscan. */
   readonly from: number
   readonly to: number
   readonly focus: Focus | null
@@ -24,7 +24,7 @@ export interface TopologyMapProps {
   readonly map: RefObject<SVGSVGElement | null>
 }
 
-/** Drawn again only when something on it is another: a big swarm has hundreds of rows. */
+/** Memoized because a large swarm has hundreds of rows. */
 export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
   const { topology, layout, focus, selected, onSelect, onOpen, href, map } = props
   const selectedKey = selected === null ? null : keyOf(selected)
@@ -32,7 +32,7 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
   const entry =
     selectedKey !== null && all.includes(selectedKey) ? selectedKey : (layout.order[1]?.[0] ?? all[0])
   const follow = useRef(false)
-  // The arrow keys take the focus along, once the selection is drawn.
+  // After an arrow key changes the selection, move the focus to it.
   useLayoutEffect(() => {
     if (!follow.current) return
     follow.current = false
@@ -52,7 +52,7 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
       case 'Home':
       case 'End': {
         event.preventDefault()
-        // The first arrow selects what has the focus.
+        // The first arrow key press selects the focused item.
         const next = selectedKey === key ? neighbourOf(topology, layout, key, event.key) : key
         if (next === null || next === selectedKey) return
         follow.current = true

@@ -1,5 +1,5 @@
-// What is connected with what: a map of networks, services and nodes, or the same as a table. Filter and selection are part of the
-// address.
+// Shows how networks, services and nodes are connected, as a map or a table. The filter and the selection are
+// stored in the URL.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { shallowEqual } from '@mantine/hooks'
 import { IconDownload, IconRefresh, IconSchema, IconTable } from '@tabler/icons-react'
@@ -43,7 +43,7 @@ const noStack = 'no stack'
 const facetIds = ['stack', 'label', 'state'] as const
 const byStack = { column: 'name', descending: false } as const
 
-/** The same questions for the map and for the table. */
+/** Filters shared by the map and the table. */
 const facetsOf = (nodes: Topology['nodes']): readonly Facet<LinkedService>[] => {
   const labels = new Map(nodes.map((node) => [node.id, labelsOf(node)]))
   return [
@@ -124,14 +124,14 @@ function MapView({ topology, facets, end }: ViewProps) {
   )
   const focus = useMemo(() => focusOf(topology, selected, filter), [topology, selected, filter])
 
-  // Kept while the page is open: what comes or goes moves nothing else.
+  // Keep the order while the page is open, so that added or removed items do not shift the others.
   const [kept, setKept] = useState(() => placesOf(topology))
   const places = useMemo(() => keepPlaces(kept, topology), [kept, topology])
   if (places !== kept) setKept(places)
 
   const [area, areaWidth, areaHeight] = useSize()
   const [width, room] = [areaWidth ?? 0, areaHeight ?? 0]
-  // The tray below comes and goes; a map that followed it would move.
+  // Ignore small height changes, so that the map does not jump when the tray appears or disappears.
   const [keptHeight, setHeight] = useState(room)
   const height = Math.abs(room - keptHeight) > trayHeight ? room : keptHeight
   if (height !== keptHeight) setHeight(height)
@@ -145,7 +145,7 @@ function MapView({ topology, facets, end }: ViewProps) {
   const [top, setTop] = useState(0)
   const [isWhole, setWhole] = useState(false)
   const save = () => {
-    // What is out of sight is not drawn, but belongs to the file.
+    // Off-screen rows are normally not rendered, but the export needs them.
     flushSync(() => setWhole(true))
     if (map.current !== null) saveSvg(map.current, `${connection.name}-topology`)
     setWhole(false)
@@ -184,7 +184,7 @@ function MapView({ topology, facets, end }: ViewProps) {
           <>
             {focus !== null && !isNarrow && <Legend selected={selected} filter={filter} />}
             {isOutOfOrder(places, topology) && (
-              <Tooltip label="Things came or went since you opened this page. Arrange them anew.">
+              <Tooltip label="Items were added or removed since you opened this page. Sort the map again.">
                 <Button
                   size="xs"
                   variant="default"
@@ -230,11 +230,11 @@ function MapView({ topology, facets, end }: ViewProps) {
 }
 
 const trayHeight = 48
-/** Scrolling draws anew each time it has come so far. */
+/** The map rerenders each time it is scrolled this far. */
 const sightStep = 200
 const noneOpen: readonly string[] = []
 
-/** What was opened by a selection stays open while something in another column is selected. */
+/** A group expanded by a selection stays expanded while an item in another column is selected. */
 function useOpen(
   selected: Thing | null,
   own: string | null,
@@ -263,7 +263,7 @@ function zoneOfThing(topology: Topology, selected: Thing | null): string | null 
   return node === undefined ? null : zoneOf(topology, node)
 }
 
-/** A filter opens the stacks that it leaves, as long as they are few. */
+/** A filter expands the matching stacks if there are only a few. */
 function filteredStacks(
   { services }: Topology,
   { stacks, words, problems }: Filter,
@@ -317,7 +317,7 @@ function Legend({ selected, filter }: { readonly selected: Thing | null; readonl
           : 'Matches'
         : null
   return (
-    <ul className={classes.legend} aria-label="Colours">
+    <ul className={classes.legend} aria-label="Colors">
       {selected !== null && <LegendItem weight="chosen" word="Selected" />}
       {near !== null && <LegendItem weight="near" word={near} />}
       <LegendItem weight="other" word="Other" />

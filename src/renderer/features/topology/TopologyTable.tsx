@@ -1,4 +1,4 @@
-// The map as text: a row for each service, with its networks and the nodes it runs on.
+// The table view of the map: one row per service, with its networks and nodes.
 import type { ReactNode } from 'react'
 import { useMemo } from 'react'
 import { address } from '../../api/addresses.ts'
@@ -38,7 +38,7 @@ export function TopologyTable({ topology, facets, end }: TopologyTableProps) {
       create={end}
       empty={
         <EmptyState title="No services yet">
-          Each service will stand here with its networks and the nodes it runs on.
+          Each service will be listed here with its networks and the nodes it runs on.
         </EmptyState>
       }
     />

@@ -1,4 +1,4 @@
-// The map as a file of its own: the style sheet's colours are written into it, in the scheme that is on the screen.
+// Exports the map as a standalone SVG, with the styles of the current color scheme inlined.
 import { saveFile } from '../../ui/saveFile.ts'
 
 const styles = [

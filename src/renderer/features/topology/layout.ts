@@ -1,16 +1,16 @@
-// Where everything on the map is drawn, in pixels: three columns that fill the height there is, tighter where there is much, and
-// folded where even that does not fit. Pure.
+// Computes the map's pixel layout. The three columns fill the available height. With many items, rows get
+// tighter, and groups are collapsed if they still do not fit.
 import { byName } from '../../../shared/text/byName.ts'
 import type { Places, StackPlaces } from './places.ts'
 import { idOfGroup, keyOf, zoneOf, type Thing, type Topology } from './topology.ts'
 
-/** Above it, services are folded into their stacks. */
+/** With more services than this, stacks are collapsed. */
 const mostOpen = 30
-/** Above it, lines between all networks and services would only be a haze. */
+/** With more services than this, drawing all network lines would be unreadable. */
 const mostLines = 40
 
 export interface Row {
-  /** What selecting it selects; null for an empty place. */
+  /** The selection key. Null for the placeholder of a removed item. */
   readonly key: string | null
   readonly id: string
   readonly name: string
@@ -21,17 +21,17 @@ export interface StackBox {
   readonly stack: string
   readonly y: number
   readonly height: number
-  /** The stack's own row; null where stacks do not fold. */
+  /** Null if stacks are not collapsible. */
   readonly head: Row | null
   readonly isOpen: boolean
   readonly services: readonly Row[]
 }
-/** Nodes that share a panel; without a name where they are not parted. */
+/** Nodes that share a panel. `zone` is empty if the nodes are not grouped. */
 export interface NodeGroup {
   readonly zone: string
   readonly y: number
   readonly height: number
-  /** The zone's own row; null where zones do not fold. */
+  /** Null if zones are not collapsible. */
   readonly head: Row | null
   readonly nodes: readonly Row[]
 }
@@ -46,14 +46,14 @@ export interface Layout {
   readonly networks: Column & { readonly rows: readonly Row[] }
   readonly services: Column & { readonly stacks: readonly StackBox[] }
   readonly nodes: Column & {
-    /** `cards`: one for each. `rows`: lines in panels. */
+    /** `cards`: one card per node. `rows`: compact rows grouped in panels. */
     readonly style: 'cards' | 'rows'
     readonly groups: readonly NodeGroup[]
   }
   readonly hasLines: boolean
-  /** The middle of each thing; a node that is folded away has its zone's, a service none. */
+  /** Vertical center of each item. A hidden node uses its zone's center; a hidden service has no entry. */
   readonly middles: ReadonlyMap<string, number>
-  /** What the arrow keys go through, a list for each column. */
+  /** Keyboard navigation order for each column. */
   readonly order: readonly (readonly string[])[]
 }
 
@@ -66,7 +66,6 @@ export interface Room {
 
 const clamp = (value: number, low: number, high: number): number => Math.max(low, Math.min(high, value))
 const margin = 16
-/** The line with the columns' names. */
 export const headHeight = 36
 const foot = 8
 
@@ -229,10 +228,9 @@ function nodeGroups(
   return { style: 'rows', groups }
 }
 
-/** Maps up to this height are drawn whole. */
 const wholeUpTo = 4_000
 
-/** What of a high map is in sight. @param entry is drawn wherever it is: the keyboard begins there */
+/** Drops the off-screen rows of a tall map. @param tabStop always kept, so that the keyboard can reach the map */
 export function inSight(layout: Layout, from: number, to: number, entry: string | undefined): Layout {
   if (layout.height <= wholeUpTo) return layout
   const isNear = ({ y, height }: Pick<Row, 'y' | 'height'>): boolean => y + height > from && y < to
@@ -257,7 +255,7 @@ export function inSight(layout: Layout, from: number, to: number, entry: string 
 export interface Line {
   readonly key: string
   readonly path: string
-  /** 0: one of the many that only hint at what is connected. */
+  /** 0 for a faint background line. */
   readonly strength: number
   readonly ends: readonly { readonly x: number; readonly y: number }[]
 }
@@ -278,7 +276,7 @@ export function linesOf(topology: Topology, layout: Layout, selected: Thing | nu
     made.set(key, {
       key,
       path: `M${round(x1)} ${round(y1)}C${round(x1 + bend)} ${round(y1)} ${round(x2 - bend)} ${round(y2)} ${round(x2)} ${round(y2)}`,
-      // Lines to one folded row are one line.
+      // Lines to the same collapsed row are merged.
       strength: strength === 0 ? 0 : strength + (before?.strength ?? 0),
       ends: [
         { x: round(x1), y: round(y1) },
@@ -305,7 +303,7 @@ export function linesOf(topology: Topology, layout: Layout, selected: Thing | nu
 }
 const round = (value: number): number => Math.round(value * 10) / 10
 
-/** What an arrow key leads to: the next in the column, or the nearest at the other end of a link. */
+/** Up and down move within a column. Left and right move to the nearest connected item. */
 export function neighbourOf(
   topology: Topology,
   { order, middles }: Layout,

@@ -1,4 +1,4 @@
-// What the columns of the map share: how a thing is selected, and how its state is drawn.
+// Selection handling and status icons shared by the map's columns.
 import type { ReactNode } from 'react'
 import type { Status } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
@@ -11,7 +11,7 @@ export interface Drawing {
   readonly layout: Layout
   readonly focus: Focus | null
   readonly item: (row: Row) => ItemProps
-  /** Of the stack that has most: its bar is the longest. */
+  /** Task count of the largest stack, used to scale the bars. */
   readonly mostTasks: number
 }
 
@@ -28,8 +28,8 @@ export interface ItemProps {
 }
 
 /**
- * One thing that can be selected. What is drawn of it lies under the part that has the focus and the pointer, because its words
- * are said by the label. An empty place is only drawn.
+ * A selectable item. Its graphics are hidden from screen readers and covered by a labeled element that takes
+ * focus and clicks. Placeholders of removed items are not selectable.
  */
 export function Item({
   row,
@@ -76,7 +76,7 @@ export function Item({
 
 export const isQuietStatus = (status: Status): boolean => status === 'ok' || status === 'done'
 
-/** Only where something is not well. */
+/** Renders nothing for a healthy status. */
 export function Glyph({ status, x, y, size = 13 }: { status: Status; x: number; y: number; size?: number }) {
   if (isQuietStatus(status)) return null
   return (

@@ -1,5 +1,5 @@
-// Who stands where in the three columns. The order is taken once: while the map is looked at, what is new joins at the end and
-// what is gone leaves its place empty, so that nothing moves under the user's eyes. Pure.
+// The order of items in the map's columns. While the map is open, new items are appended and removed items
+// leave a placeholder, so that nothing shifts.
 import { remembered } from '../../../shared/util/remembered.ts'
 import type { Topology } from './topology.ts'
 
@@ -16,7 +16,7 @@ export interface Places {
   readonly networks: readonly Place[]
   readonly stacks: readonly StackPlaces[]
   readonly nodes: readonly Place[]
-  /** How many there were when the order was taken: rows keep the height that fitted those. */
+  /** Row heights are based on these counts, so they do not change as items are added. */
   readonly planned: {
     readonly networks: number
     readonly services: number
@@ -46,7 +46,7 @@ export const placesOf = remembered(({ networks, services, nodes }: Topology): Pl
   }
 })
 
-/** The same places with what is new at the end; the very same object where nothing is. */
+/** Appends new items. Returns the same object if there are none. */
 export function keepPlaces(before: Places, topology: Topology): Places {
   const join = (kept: readonly Place[], now: readonly Place[]): readonly Place[] => {
     const known = new Set(kept.map(({ id }) => id))
@@ -63,7 +63,7 @@ export function keepPlaces(before: Places, topology: Topology): Places {
   return { ...before, networks, nodes, stacks: [...before.stacks, ...added] }
 }
 
-/** Whether a fresh order would look different. */
+/** Whether items were added or removed since the order was created. */
 export function isOutOfOrder(places: Places, { networks, services, nodes }: Topology): boolean {
   const { planned } = places
   const kept = places.stacks.reduce((sum, each) => sum + each.services.length, 0)

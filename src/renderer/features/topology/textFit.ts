@@ -1,8 +1,8 @@
-// Text in an SVG does not shorten itself: it is measured and cut here.
+// SVG has no text-overflow, so text is measured and truncated here.
 let pen: CanvasRenderingContext2D | null | undefined
 const widths = new Map<string, number>()
 
-/** Pixels of a text in the program's own type. */
+/** Width in pixels, in the app's font. */
 function widthOf(text: string, size: number, weight: number): number {
   const key = `${weight} ${size} ${text}`
   const known = widths.get(key)
@@ -17,8 +17,8 @@ function widthOf(text: string, size: number, weight: number): number {
 }
 
 /**
- * The text, or as much of it as fits, with an ellipsis.
- * @param cut where it is shortened; hosts often differ at their ends only
+ * Truncates the text with an ellipsis if it does not fit.
+ * @param cut use `middle` for hostnames, which often differ only at the end
  */
 export function fitText(
   text: string,

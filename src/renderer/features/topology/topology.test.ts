@@ -1,4 +1,3 @@
-// What the map says is connected, where it draws it, and that nothing moves while it is looked at.
 import { expect, test } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { sampleNetwork, sampleNode, sampleService, sampleTask } from '../../../testing/shared/samples.ts'
@@ -57,7 +56,7 @@ const shop = swarm(
     service('shop_web', ['n-front'], {
       ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'ingress' }],
     }),
-    // An old service names its network instead of its id.
+    // Older services refer to networks by name instead of by id.
     service('shop_api', ['n-back', 'shop_front']),
     service('shop_db', ['n-back']),
     service('alone', [], { running: 0, health: 'degraded' }),
@@ -67,7 +66,7 @@ const shop = swarm(
 const all: Filter = { words: '', stacks: [], labels: [], problems: false }
 const room: Room = { width: 1192, height: 770, openStacks: new Set(), openZones: new Set() }
 
-test('a selected service brings out its networks, its nodes and the services that it reaches', () => {
+test('selecting a service highlights its networks, nodes and reachable services', () => {
   const focus = focusOf(shop, thingOf('service:shop_api'), all)
   expect([...(focus?.chosen ?? [])]).toEqual(['id-shop_api'])
   expect([...(focus?.near ?? [])].sort()).toEqual(['id-shop_db', 'id-shop_web'])
@@ -78,7 +77,7 @@ test('a selected service brings out its networks, its nodes and the services tha
   )
 })
 
-test('ingress lets clients in, and connects no services with each other', () => {
+test('the ingress network does not connect services to each other', () => {
   const twice = swarm(
     ['x_web', 'y_web'].map((name) =>
       service(name, [], { ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'ingress' }] }),
@@ -89,7 +88,7 @@ test('ingress lets clients in, and connects no services with each other', () => 
   expect([...(focusOf(twice, thingOf('service:x_web'), all)?.near ?? [])]).toEqual([])
 })
 
-test('a network, a node and a filter each bring out what belongs to them', () => {
+test('networks, nodes and filters highlight the matching items', () => {
   expect([...(focusOf(shop, thingOf('network:shop_back'), all)?.chosen ?? [])].sort()).toEqual([
     'id-shop_api',
     'id-shop_db',
@@ -102,11 +101,11 @@ test('a network, a node and a filter each bring out what belongs to them', () =>
   expect([...(focusOf(shop, null, { ...all, problems: true })?.near ?? [])]).toEqual(['id-alone'])
   expect([...(focusOf(shop, null, { ...all, words: 'HOST-b' })?.nodes ?? [])]).toEqual(['b'])
   expect(focusOf(shop, null, all)).toBeNull()
-  // What is gone is not selected any more.
+  // A removed item is no longer selected.
   expect(focusOf(shop, thingOf('service:gone'), all)).toBeNull()
 })
 
-test('lines lead from a selected service to its networks and nodes, the thicker the more tasks', () => {
+test('draws lines from a selected service to its networks and nodes, thicker for more tasks', () => {
   const layout = layoutOf(shop, placesOf(shop), room)
   const strong = linesOf(shop, layout, { kind: 'service', id: 'shop_api' }).filter(
     ({ strength }) => strength > 0,
@@ -129,7 +128,7 @@ test('arrow keys move within a column, and along a line to the nearest end', () 
   expect(go('service:alone', 'ArrowRight')).toBeNull()
 })
 
-test('what comes joins at the end and what goes leaves its place empty, until they are arranged anew', () => {
+test('appends new items and keeps placeholders for removed ones until rearranged', () => {
   const before = placesOf(shop)
   const drawn = layoutOf(shop, before, room)
   const later = swarm([service('shop_api', ['n-back']), service('shop_db', ['n-back']), service('aaa', [])], {
@@ -145,7 +144,7 @@ test('what comes joins at the end and what goes leaves its place empty, until th
   expect(keepPlaces(kept, later)).toBe(kept)
 })
 
-test('above 30 services stacks fold, and fifty nodes stand in zones that fold where there is no room', () => {
+test('collapses stacks above 30 services, and collapses zones that do not fit', () => {
   const names = Array.from({ length: 60 }, (_, at) => `s${Math.floor(at / 6)}_part${at}`)
   const nodes = Array.from({ length: 50 }, (_, at) =>
     node(`n${at}`, { labels: { zone: 'abc'.charAt(at % 3) } }),
@@ -158,7 +157,7 @@ test('above 30 services stacks fold, and fifty nodes stand in zones that fold wh
   const places = placesOf(big)
   const wide = layoutOf(big, places, { ...room, openStacks: new Set(['s3']) })
   expect(wide.services.stacks.filter(({ isOpen }) => isOpen).map(({ stack }) => stack)).toEqual(['s3'])
-  // Lines of a service that is folded away end at its stack.
+  // Lines to a hidden service end at its collapsed stack.
   const [line] = linesOf(big, wide, { kind: 'service', id: 's1_part6' })
   expect(line?.ends.map(({ y }) => y)).toContain(wide.middles.get('stack:s1'))
   expect(wide.nodes.groups.map(({ zone, nodes: rows }) => [zone, rows.length])).toEqual([
@@ -173,7 +172,7 @@ test('above 30 services stacks fold, and fifty nodes stand in zones that fold wh
   expect(low.middles.get('node:n0')).toBe(low.middles.get('zone:a'))
 })
 
-test('of a high map only what is in sight is drawn, and where the keyboard begins', () => {
+test('renders only the visible rows and the tab stop of a tall map', () => {
   const many = swarm(
     Array.from({ length: 400 }, (_, at) => service(`s${at}_web`, [])),
     {},

@@ -1,4 +1,4 @@
-// What is connected with what: networks, services and nodes of the live picture, and what a selection reaches. Pure.
+// Builds the graph of networks, services and nodes, and computes what a selection or filter highlights.
 import { byName } from '../../../shared/text/byName.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -10,13 +10,13 @@ import { presentTasks } from '../../ui/phases.ts'
 import { sortedBy } from '../../ui/sortedBy.ts'
 import { nodeStatus, serviceStatus } from '../../ui/status.ts'
 
-/** A service with its networks, and where its tasks are. */
+/** A service with its networks and tasks. */
 export class LinkedService {
   readonly service: Service
-  /** The service's stack; empty where it belongs to none. */
+  /** Empty if the service is not in a stack. */
   readonly stack: string
   readonly networks: readonly Network[]
-  /** Those that have not ended, by slot. */
+  /** Unfinished tasks, sorted by slot. */
   readonly tasks: readonly Task[]
 
   constructor(service: Service, all: readonly Task[], networks: ReadonlyMap<string, Network>) {
@@ -28,32 +28,32 @@ export class LinkedService {
     this.tasks = presentTasks(all)
   }
 
-  /** How many of its tasks each node has. Counted only when it is asked for. */
+  /** Keyed by node id. Computed lazily. */
   get places(): ReadonlyMap<string, number> {
     return placesOfTasks(this.tasks)
   }
 }
 
 export interface Topology {
-  /** By name; ingress first. Those that only one engine has are left out, unless a service uses them. */
+  /** Sorted by name, ingress first. Node-local networks are included only if a service uses them. */
   readonly networks: readonly Network[]
-  /** By stack, then by name. */
+  /** Sorted by stack, then by name. */
   readonly services: readonly LinkedService[]
   readonly nodes: readonly SwarmNode[]
-  /** The label that parts the nodes into zones, or null. */
+  /** The node label that groups nodes into zones, if any. */
   readonly zoneKey: string | null
   readonly servicesById: ReadonlyMap<string, LinkedService>
-  /** By stack, in their order. */
+  /** Keyed by stack name, in display order. */
   readonly stacks: ReadonlyMap<string, readonly LinkedService[]>
-  /** By network id. */
+  /** Keyed by network id. */
   readonly servicesOn: ReadonlyMap<string, readonly LinkedService[]>
-  /** By node id, in the order of the services, so that tasks of one service lie side by side. */
+  /** Keyed by node id. Tasks of the same service are adjacent. */
   readonly tasksOn: ReadonlyMap<string, readonly Task[]>
 }
 
 type Picture = Pick<ClusterPicture, 'networks' | 'services' | 'nodes' | 'tasksByService'>
 
-/** Made once for each picture, and again only for services that changed. */
+/** Memoized per snapshot. Unchanged services are reused between snapshots. */
 export const topologyOf = ({ networks, services, nodes, tasksByService }: Picture): Topology =>
   linkedPicture(services, networks, nodes, tasksByService)
 
@@ -66,7 +66,7 @@ function linkPicture(
   tasksByService: Picture['tasksByService'],
 ): Topology {
   const known = networksByReference(networks)
-  // The picture has them by name.
+  // Services are already sorted by name.
   const named = services.map((service) =>
     linkedService(service, tasksByService.get(service.id) ?? noTasks, known),
   )
@@ -99,7 +99,7 @@ function linkPicture(
 
 const noTasks: readonly Task[] = []
 
-/** A service names its networks by id or by name, as it was created. */
+/** A service can refer to a network by id or by name. */
 const networksByReference = remembered(
   (networks: Picture['networks']): ReadonlyMap<string, Network> =>
     new Map(networks.flatMap((each) => [[each.name, each] as const, [each.id, each] as const])),
@@ -126,7 +126,7 @@ function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
   return found
 }
 
-/** As in the address: `service:shop_api`, `stack:shop`, `zone:a`; nodes by id, because hostnames may repeat. */
+/** Used in URL keys such as `service:shop_api` or `zone:a`. Nodes use ids, because hostnames are not unique. */
 export type ThingKind = 'network' | 'stack' | 'service' | 'zone' | 'node'
 export interface Thing {
   readonly kind: ThingKind
@@ -141,26 +141,26 @@ export function thingOf(key: string | undefined): Thing | null {
   return kind === undefined ? null : { kind, id }
 }
 
-/** What belongs to no stack, or stands in no zone, is selected by a dash. */
+/** A dash stands for "no stack" or "no zone". */
 export const idOfGroup = (name: string): string => (name === '' ? '-' : name)
 export const zoneOf = ({ zoneKey }: Pick<Topology, 'zoneKey'>, { labels }: SwarmNode): string =>
   zoneKey === null ? '' : (labels[zoneKey] ?? '')
 
-/** What a selection, or else a filter, brings out. Everything else is set back. */
+/** The items highlighted by the selection or, without one, by the filter. All others are dimmed. */
 export interface Focus {
-  /** Ids of services. */
+  /** Ids of the selected services. */
   readonly chosen: ReadonlySet<string>
-  /** Ids of services that share a network with the chosen one, or that the filter lets through. */
+  /** Ids of services that share a network with the selected service or match the filter. */
   readonly near: ReadonlySet<string>
   readonly networks: ReadonlySet<string>
   readonly nodes: ReadonlySet<string>
-  /** Only tasks on these nodes are the selection's own; null: wherever they are. */
+  /** Limits the highlighted tasks to these nodes. Null means all nodes. */
   readonly only: ReadonlySet<string> | null
 }
 
 const none: ReadonlySet<string> = new Set()
 
-/** null where neither selection nor filter names anything that is there. */
+/** Returns null if there is no filter and no valid selection. */
 export function focusOf(topology: Topology, selected: Thing | null, filter: Filter): Focus | null {
   const chosen = selected === null ? null : chosenOf(topology, selected)
   if (selected === null || chosen === null) return filteredFocus(topology, filter)
@@ -184,7 +184,7 @@ export function focusOf(topology: Topology, selected: Thing | null, filter: Filt
   }
 }
 
-/** The nodes that a selected node or zone stands for; null for anything else. */
+/** Returns null unless a node or zone is selected. */
 function nodesOf(topology: Topology, { kind, id }: Thing): ReadonlySet<string> | null {
   if (kind === 'node') return new Set([id])
   if (kind !== 'zone') return null
@@ -196,7 +196,7 @@ function nodesOf(topology: Topology, { kind, id }: Thing): ReadonlySet<string> |
 const idsOf = (services: readonly LinkedService[]): ReadonlySet<string> =>
   new Set(services.map(({ service }) => service.id))
 
-/** The services that a thing stands for; null where it is gone. */
+/** Returns null if the selected item no longer exists. */
 function chosenOf(topology: Topology, { kind, id }: Thing): readonly LinkedService[] | null {
   switch (kind) {
     case 'service': {
@@ -220,7 +220,7 @@ function chosenOf(topology: Topology, { kind, id }: Thing): readonly LinkedServi
   }
 }
 
-/** The services that one can talk to: through its networks, but not through ingress, which only lets clients in. */
+/** Finds services on the same networks. Ingress does not count, because it only carries incoming traffic. */
 export function reachedBy(
   topology: Topology,
   { service, networks }: LinkedService,
@@ -231,11 +231,11 @@ export function reachedBy(
   return [...found].filter((each) => each.service.id !== service.id)
 }
 
-/** What the toolbar asks for; everything empty lets all through. */
+/** The toolbar's filters. An empty filter matches everything. */
 export interface Filter {
   readonly words: string
   readonly stacks: readonly string[]
-  /** As in `zone=a`. */
+  /** For example `zone=a`. */
   readonly labels: readonly string[]
   readonly problems: boolean
 }
@@ -254,7 +254,7 @@ export function isUnwell({ service }: LinkedService): boolean {
 export const labelsOf = ({ labels }: SwarmNode): readonly string[] =>
   Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
 
-/** null where the filter asks nothing of services. */
+/** Returns null if no filter applies to services. */
 function filteredServices(topology: Topology, filter: Filter): readonly LinkedService[] | null {
   const { words, stacks, problems } = filter
   if (words === '' && stacks.length === 0 && !problems) return null
@@ -292,7 +292,7 @@ function filteredFocus(topology: Topology, filter: Filter): Focus | null {
   }
 }
 
-/** A label that says where nodes stand, if most have it; its values part them into groups. */
+/** Finds a location label, such as `zone` or `rack`, that most nodes have and that splits them into groups. */
 function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   const keys = new Map<string, Set<string>>()
   const counts = new Map<string, number>()
@@ -310,7 +310,7 @@ function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   return fit.sort((a, b) => a[1].size - b[1].size)[0]?.[0] ?? null
 }
 
-/** One sentence or two about what is selected, as the bar under the map says them. */
+/** The summary for the bar below the map. */
 export function sentenceOf(topology: Topology, selected: Thing): string | null {
   const chosen = chosenOf(topology, selected)
   if (chosen === null) return null
@@ -325,7 +325,7 @@ export function sentenceOf(topology: Topology, selected: Thing): string | null {
       const inner = only.networks.filter(({ ingress }) => !ingress)
       const through =
         inner.length === 0
-          ? 'It is in no network with other services.'
+          ? 'It shares no network with other services.'
           : `It reaches ${count(reachedBy(topology, only).length, 'service')} through ${inner.length > 2 ? `${inner.length} networks` : inner.map(({ name }) => name).join(' and ')}.`
       return `${count(tasks, 'task')} on ${count(nodes.size, 'node')}. ${through}`
     }
@@ -338,7 +338,7 @@ export function sentenceOf(topology: Topology, selected: Thing): string | null {
     default: {
       const own = [...(nodesOf(topology, selected) ?? [])]
       const here = own.reduce((sum, id) => sum + (topology.tasksOn.get(id)?.length ?? 0), 0)
-      if (here === 0) return selected.kind === 'node' ? 'No task is on it.' : 'No task is there.'
+      if (here === 0) return selected.kind === 'node' ? 'This node has no tasks.' : 'This zone has no tasks.'
       const where = selected.kind === 'node' ? '' : ` on ${count(own.length, 'node')}`
       return `${count(here, 'task')} of ${count(chosen.length, 'service')}${where}.`
     }

@@ -1,4 +1,4 @@
-// The network test of the demo: no packet travels there, its engine says which ways are shut.
+// Simulates the network test for the demo. No packets are sent; the demo engine lists the blocked routes.
 import { z } from 'zod'
 import type { BrokenWay, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -64,7 +64,7 @@ export async function demoTest(
       gossipUdp: letters(() => 'o'),
       data: letters(({ from, to }) => (isShut(from.id, to.id) ? 'x' : 'o')),
     },
-    // The same again for the same pair.
+    // Deterministic, so that a pair always shows the same latency.
     latencies: pairs.map(({ isSame }, at) => (isSame ? null : 0.4 + ((at * 7) % 9) / 10)),
     broken,
   }

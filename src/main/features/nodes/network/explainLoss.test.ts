@@ -1,4 +1,3 @@
-// Why nothing arrives on a way, and what opens it.
 import { expect, it } from 'vitest'
 import { explainLosses, type LostWay } from './explainLoss.ts'
 import { parseRules } from './firewall/readRules.ts'
@@ -21,11 +20,12 @@ const rulesWith = (packets: number) =>
 const [before, after] = [rulesWith(0), rulesWith(99)]
 const read = before && after ? { before, after } : null
 
-it('A closed machine is opened port by port or for all its ports, to the network of the others', () => {
+it('offers to open one port or all blocked ports to the subnet of the other nodes', () => {
   const ways = [1, 2, 3, 4, 5].flatMap((from) => [lost(7946, 'tcp', from), lost(4789, 'udp', from)])
   const [cause] = explainLosses(ways, new Map([['n9', read]]))
   expect(cause).toMatchObject({
-    reason: 'A rule of iptables on node9 drops TCP 7946. node9 did not answer node1. The way back works.',
+    reason:
+      'A firewall rule (iptables) on node9 drops TCP 7946. node9 did not respond to node1. The opposite direction works.',
     rule: '-P INPUT DROP',
     place: 'node9, table filter, chain INPUT',
     remedies: [
@@ -38,7 +38,7 @@ it('A closed machine is opened port by port or for all its ports, to the network
   })
 })
 
-it('Without a rule it says what else may drop packets, or that the rules could not be read', () => {
+it('suggests other causes if no rule matches, and reports unreadable rules', () => {
   const reasonOf = (rules: typeof read) =>
     explainLosses([lost(4789, 'udp')], new Map(['n1', 'n9'].map((id) => [id, rules])))[0]?.reason
   expect(reasonOf(before ? { before, after: before } : null)).toMatch(
@@ -47,7 +47,7 @@ it('Without a rule it says what else may drop packets, or that the rules could n
   expect(reasonOf(null)).toMatch(/^The firewall rules of node9 and node1 cannot be read without root\./)
 })
 
-it('A port that another program holds is known by its name, but for Docker’s own', () => {
+it('names the process that uses a port, unless it is Docker', () => {
   const said = `tcp LISTEN 0 128 *:7946 *:* users:(("serf",pid=7,fd=3))
 tcp LISTEN 0 128 *:2377 *:* users:(("dockerd",pid=9,fd=3))
 udp 0 0 0.0.0.0:4789 0.0.0.0:* 812/flanneld`

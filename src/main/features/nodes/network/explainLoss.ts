@@ -1,4 +1,4 @@
-// Why nothing arrives on a way, in words: the rule that drops it, what opens it, or where to look. Pure.
+// Explains why packets are lost on a route: which rule drops them and how to fix it, or what else to check.
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
 import { openings, type Shut } from './firewall/openings.ts'
 import type { Place, Rules } from './firewall/readRules.ts'
@@ -10,33 +10,32 @@ export interface End {
   readonly address: string
 }
 
-/** A way on which nothing arrived. */
 export interface LostWay {
   readonly from: End
   readonly to: End
   readonly proto: 'tcp' | 'udp'
   readonly port: number
-  /** Packets or connections that were sent while the rules were watched. */
+  /** Packets or connection attempts sent between the two rule snapshots. */
   readonly sent: number
-  /** Something answered that it takes none. */
+  /** The connection was actively refused, as opposed to timing out. */
   readonly isRefused: boolean
   readonly worksBack: boolean
 }
 
 export interface Cause {
   readonly reason: string
-  /** As the packet filter prints it; empty where none was found. */
+  /** In the firewall's own syntax. Empty if no rule was found. */
   readonly rule: string
-  /** As in `node3, table inet filter, chain input`. */
+  /** For example `node3, table inet filter, chain input`. */
   readonly place: string
-  /** What opens this port, then what opens all that the machine shuts. */
+  /** The fix for this port, followed by the fix for all blocked ports on the node. */
   readonly remedies: readonly Remedy[]
 }
 
-/** Of one machine, before and after the packets were sent; null where they could not be read. */
+/** Firewall rules before and after the packets were sent, by node id. Null if they could not be read. */
 export type WatchedRules = ReadonlyMap<string, { readonly before: Rules; readonly after: Rules } | null>
 
-/** In the order of `lost`. */
+/** Returns one cause per route, in the same order. */
 export function explainLosses(lost: readonly LostWay[], rules: WatchedRules): Cause[] {
   const shut = lost.map((way) => shutBy(way, rules))
   const remedies = openings(shut.filter((each) => each !== null))
@@ -51,7 +50,7 @@ export function explainLosses(lost: readonly LostWay[], rules: WatchedRules): Ca
   })
 }
 
-/** The target's rules first: that is where most are; then what the sender lets out. */
+/** Prefers the target's inbound rules, the most common cause, over the sender's outbound rules. */
 function shutBy({ from, to, proto, port, sent }: LostWay, rules: WatchedRules): Shut | null {
   const found = (['in', 'out'] as const).flatMap((direction): Shut[] => {
     const [at, peer] = direction === 'in' ? [to, from.address] : [from, to.address]
@@ -74,23 +73,23 @@ export const toolNames: Readonly<Record<Place['tool'], string>> = {
 }
 
 const placeInWords = (name: string, place: Place): string => {
-  if (place.tool === 'ufw') return `${name}, kept by ufw`
-  if (place.tool === 'firewalld') return `${name}, zone ${place.zone} of firewalld`
+  if (place.tool === 'ufw') return `${name}, managed by ufw`
+  if (place.tool === 'firewalld') return `${name}, firewalld zone ${place.zone}`
   const family = place.tool === 'nft' ? `${place.family} ` : ''
   return `${name}, table ${family}${place.table}, chain ${place.chain}`
 }
 
-/** The cause first, in a sentence of its own. */
+/** The cause must be the first sentence, because cluster health shows only that one. */
 function reasonOf(way: LostWay, found: Shut | null, rules: WatchedRules): string {
   const { from, to, proto, port, sent, isRefused, worksBack } = way
   const label = `${proto.toUpperCase()} ${port}`
   const seen =
     proto === 'udp'
-      ? `${sent} packets were sent from ${from.name}, none arrived.`
+      ? `${sent} packets were sent from ${from.name}, but none arrived.`
       : isRefused
-        ? `${to.name} refused the connection of ${from.name}.`
-        : `${to.name} did not answer ${from.name}.`
-  const back = worksBack ? ' The way back works.' : ''
+        ? `${to.name} refused the connection from ${from.name}.`
+        : `${to.name} did not respond to ${from.name}.`
+  const back = worksBack ? ' The opposite direction works.' : ''
   return `${causeOf(way, found, rules, label)} ${seen}${back}`
 }
 
@@ -103,14 +102,14 @@ function causeOf(
   if (found !== null) {
     const { at, drop } = found
     const tool = toolNames[drop.place.tool]
-    if (drop.isSure) return `A rule of ${tool} on ${at.name} drops ${label}.`
+    if (drop.isSure) return `A firewall rule (${tool}) on ${at.name} drops ${label}.`
     return drop.rule === ''
-      ? `Probably ${tool} on ${at.name} drops ${label}; its rules do not count packets.`
-      : `Probably a rule of ${tool} on ${at.name} drops ${label}.`
+      ? `${tool} on ${at.name} probably drops ${label}, but its rules have no packet counters to confirm this.`
+      : `A firewall rule (${tool}) on ${at.name} probably drops ${label}.`
   }
   const hidden = [to, from].filter(({ id }) => (rules.get(id) ?? null) === null).map(({ name }) => name)
   if (hidden.length > 0) return `The firewall rules of ${hidden.join(' and ')} cannot be read without root.`
   return isRefused
-    ? `No rule on either node drops ${label}; check that Docker on ${to.name} listens there.`
-    : `No rule on either node drops ${label}; a firewall between them may, such as a cloud’s security group.`
+    ? `No rule on either node drops ${label}; check that Docker on ${to.name} is listening on that port.`
+    : `No rule on either node drops ${label}; a firewall between them, such as a cloud security group, may be blocking it.`
 }

@@ -1,15 +1,15 @@
-// Tries ways between machines, those that lose everything twice, and finds out which rule drops the packets meanwhile.
+// Probes routes between nodes, then retries the failed ones while watching which firewall rule drops packets.
 import { explainLosses, type Cause, type End, type LostWay } from './explainLoss.ts'
 import { readRules } from './firewall/readRules.ts'
 import type { Opened } from './openStations.ts'
 import { tryWays, type Tried, type Way } from './tryWays.ts'
 
-/** The rules of so many machines are read: where one gets nothing from anybody, its own matter most. */
+/** Receivers are read first, because a node that receives nothing is most likely blocking the traffic itself. */
 const mostRead = 12
 
 export interface Explained<Each> {
   readonly tried: ReadonlyMap<Each, Tried>
-  /** Of those that are broken. */
+  /** Contains only broken routes. */
   readonly causes: ReadonlyMap<Each, Cause>
 }
 

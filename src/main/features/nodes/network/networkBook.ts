@@ -1,5 +1,5 @@
-// Network tests in the database, where the desktop and the browser host both find them: the latest result of each cluster, and the
-// earlier ones, of which those with the same result are one row.
+// Stores each cluster's latest network test and its history in the database, which the desktop app and the
+// server share. Consecutive tests with the same result are merged into one row.
 import type { DatabaseSync } from 'node:sqlite'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
@@ -17,10 +17,10 @@ import { inStore } from '../../../core/store/database.ts'
 
 export type KeptNetwork = Omit<NetworkState, 'running' | 'earlier'> & { readonly changedAt: string }
 
-/** All throw `store.failed`. */
+/** All methods can throw `store.failed`. */
 export interface NetworkBook {
   of(connectionId: string): KeptNetwork
-  /** When something of it was written last; empty where nothing was. */
+  /** Time of the last write for this connection. Empty if there was none. */
   changedAt(connectionId: string): string
   earlier(connectionId: string): NetworkRun[]
   setInterval(connectionId: string, minutes: number): void
@@ -30,7 +30,6 @@ export interface NetworkBook {
 
 export const usualMinutes = 10
 const mostEarlier = 50
-/** Days. */
 const keptFor = 30
 
 const row = z.object({
@@ -41,7 +40,7 @@ const row = z.object({
 })
 const runRow = z.object({ id: z.number(), document: z.string() })
 
-/** What a later release wrote may not be understood: then there is none. */
+/** Returns null for a document that does not match the schema, such as one written by a newer release. */
 const read = <T>(schema: z.ZodType<T>, text: string | null): T | null =>
   text === null ? null : (schema.safeParse(JSON.parse(text)).data ?? null)
 

@@ -1,4 +1,3 @@
-// When the network between nodes is tested by itself, and what of it stands in a cluster's health.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { BrokenWay, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import { emptyClusterState, type ClusterState } from '../../../core/state/clusterState.ts'
@@ -53,7 +52,7 @@ const testOf = (ways: BrokenWay[]): NetworkTest => ({
   broken: ways,
 })
 
-describe('the network between nodes', () => {
+describe('scheduled network tests', () => {
   let book: NetworkBook
   let state: ClusterState
   let isOurs: boolean
@@ -96,7 +95,7 @@ describe('the network between nodes', () => {
     return asked - before
   }
 
-  it('is tested soon after the start, then every 10 min, as often as the user says, or never', async () => {
+  it('run soon after startup, then every 10 min or at the configured interval, unless disabled', async () => {
     expect(await testsWithin(minute)).toBe(1)
     expect(await testsWithin(30 * minute)).toBe(3)
     book.setInterval('c1', 1)
@@ -105,7 +104,7 @@ describe('the network between nodes', () => {
     expect(await testsWithin(60 * minute)).toBe(0)
   })
 
-  it('is tested by one program only, and soon after Docker was updated on a node', async () => {
+  it('run in only one process, and soon after Docker is upgraded on a node', async () => {
     await testsWithin(minute)
     state = { ...connected, nodes: nodesOf('29.0.0') }
     expect(await testsWithin(minute)).toBe(1)
@@ -113,13 +112,13 @@ describe('the network between nodes', () => {
     expect(await testsWithin(60 * minute)).toBe(0)
   })
 
-  it('is tested again at once after a loss, which counts from the second time on', async () => {
+  it('are repeated soon after a failure, which is reported the second time', async () => {
     await testsWithin(minute)
     book.addTest('c1', testOf([broken('n1', 'n2', 1)]))
     expect(await testsWithin(10_000)).toBe(0)
     expect(judged).toEqual([])
     expect(await testsWithin(30_000)).toBe(1)
-    // Another program found this.
+    // Simulate a result stored by another process.
     isOurs = false
     book.addTest('c1', testOf([broken('n1', 'n2')]))
     await testsWithin(10_000)
@@ -129,7 +128,7 @@ describe('the network between nodes', () => {
     expect(judged).toEqual([])
   })
 
-  it('has its earlier tests kept, those with the same result as one', () => {
+  it('are merged in the history if consecutive results are equal', () => {
     book.addTest('c1', testOf([]))
     book.addTest('c1', testOf([broken('n1', 'n2', 1)]))
     book.addTest('c1', testOf([broken('n1', 'n2', 2)]))
@@ -146,7 +145,7 @@ describe('lost packets', () => {
       kind === 'networkBroken' ? [text, because] : [],
     )
 
-  it('are one finding for each node that gets or sends nothing', () => {
+  it('produce one finding per node that cannot receive or send', () => {
     expect(textsOf([broken('n1', 'n3'), broken('n2', 'n3')])[0]).toBe(
       'n3 gets nothing from n1 and n2 on UDP 4789',
     )
@@ -155,7 +154,7 @@ describe('lost packets', () => {
     )
   })
 
-  it('are told with the services that they cut off, and not of a node that is down', () => {
+  it('are reported with the affected services, unless the node is down', () => {
     const service = (id: string, network: string) =>
       [id, sampleService({ id, name: id, networks: [network] })] as const
     const task = (serviceId: string, nodeId: string) =>

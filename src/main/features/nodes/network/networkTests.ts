@@ -1,5 +1,5 @@
-// Tests the network between the nodes of all clusters, again and again in one program at a time, and by hand. What several tests in a
-// row found broken stands in the cluster's health, in every program.
+// Runs network tests between nodes, on a schedule and on demand. Only one Swarmdeck process runs the scheduled
+// tests, but every process reports repeated failures in the cluster's health.
 import { byName } from '../../../../shared/text/byName.ts'
 import { isLive } from '../../../../shared/model/connection.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -24,31 +24,29 @@ import { testNetwork, type TestWish } from './testNetwork.ts'
 
 export interface NetworkParts {
   readonly book: NetworkBook
-  /** The live picture of a connection that is in use; null where it is not. Opens nothing. */
+  /** Returns null if the connection is not in use. Never opens it. */
   readonly picture: (connectionId: string) => ClusterState | null
   readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
-  /** Told what stands in the cluster's health. */
+  /** Receives the routes to report in the cluster's health. */
   readonly judge: (connectionId: string, broken: readonly BrokenWay[]) => void
   readonly log: Log
 }
 
-/** Milliseconds. */
 const lookEvery = 5_000
-/** Nodes that have just come, or come back, have other things to do. */
+/** Nodes are busy right after they join or restart. */
 const settledMs = 30_000
-/** A loss that was seen once is looked at again soon, */
+/** A new failure is retested soon to confirm it. */
 const againMs = 20_000
-/** and one that lasts more often than all that is well. */
+/** A broken network is tested more often than a healthy one. */
 const brokenMs = 2 * 60_000
 const longestMs = 5 * 60_000
-/** Clusters that are tested side by side. */
 const together = 2
 
 interface Known {
   readonly kept: KeptNetwork
   readonly seenAt: number
   readonly triedAt: number
-  /** Ids and versions of the nodes that take part, and since when it is these; null once they were tested. */
+  /** Ids and Docker versions of the ready nodes. `changedAt` is when they last changed, or null once tested. */
   readonly members: string
   readonly changedAt: number | null
   readonly round: number
@@ -65,9 +63,9 @@ export class NetworkTests {
   }
 
   /**
-   * @param all connections that are saved
-   * @param ours those that this program tests by itself
-   * @returns how to stop
+   * @param getSavedIds all saved connections
+   * @param getScheduledIds the connections that this process tests on a schedule
+   * @returns a function that stops the tests
    */
   start(all: () => readonly string[], ours: () => readonly string[]): () => void {
     const stop = startPeriodicJob({
@@ -84,7 +82,7 @@ export class NetworkTests {
     })
     return () => {
       stop()
-      this.#closed.abort(new AppError('cancelled', 'Swarmdeck ends.'))
+      this.#closed.abort(new AppError('cancelled', 'Swarmdeck is shutting down.'))
     }
   }
 
@@ -96,7 +94,7 @@ export class NetworkTests {
 
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NetworkState> {
     const read = (): NetworkState => {
-      // The demo is tested only while somebody looks.
+      // The demo is tested only while the page is open.
       if ([...(this.#parts.picture(connectionId)?.nodes.values() ?? [])].some(isSimulated)) {
         this.#follow(connectionId)
         if (this.#isDue(connectionId, Date.now(), 0)) void this.#begin(connectionId, false)
@@ -119,7 +117,7 @@ export class NetworkTests {
     this.#parts.book.addOverlay(connectionId, test)
   }
 
-  /** All ports of all pairs of nodes, at once. Errors: `connection.notConnected`, `store.failed`. */
+  /** Tests all ports between all nodes now. Errors: `connection.notConnected`, `store.failed`. */
   async test(connectionId: string): Promise<NetworkState> {
     await this.#running.get(connectionId)
     if (this.#members(connectionId) === null)
@@ -128,7 +126,7 @@ export class NetworkTests {
     return this.state(connectionId)
   }
 
-  /** What was found stands in the health of the cluster, whichever program found it. */
+  /** Copies stored results into the cluster's health, whichever process ran the test. */
   #follow(connectionId: string): void {
     const { book, picture, judge } = this.#parts
     if (picture(connectionId) === null) return
@@ -140,13 +138,13 @@ export class NetworkTests {
     judge(connectionId, kept.latest?.broken.filter(({ tests }) => tests >= provenAfter) ?? [])
   }
 
-  /** @param settled milliseconds that it must have been there before its first test */
+  /** @param settleMs how long the cluster must have been tracked before its first test */
   #isDue(connectionId: string, now: number, settled = settledMs): boolean {
     const known = this.#known.get(connectionId)
     const members = this.#members(connectionId)
     if (known === undefined || members === null || this.#running.has(connectionId)) return false
     if (members !== known.members) {
-      // The clock begins anew with each change: nodes that are updated one after the other are tested once.
+      // Each change restarts the delay, so a rolling upgrade of the nodes triggers only one test.
       const changedAt = known.members === '' ? null : now
       this.#known.set(connectionId, { ...known, members, changedAt })
       return false
@@ -158,7 +156,7 @@ export class NetworkTests {
     return isChanged || now - last >= Math.min(everyMinutes * 60_000, waitFor(latest))
   }
 
-  /** Ids and versions of the nodes that take part; null where nothing can be tested now. */
+  /** Joins the ids and Docker versions of the ready nodes. Returns null if no test is possible now. */
   #members(connectionId: string): string | null {
     const state = this.#parts.picture(connectionId)
     if (!isLive(state)) return null
@@ -166,7 +164,7 @@ export class NetworkTests {
     return ready.length < 2 ? null : ready.map(({ id, engineVersion }) => `${id} ${engineVersion}`).join()
   }
 
-  /** Never rejects but for `store.failed`. */
+  /** Rejects only with `store.failed`. */
   #begin(connectionId: string, isWhole: boolean): Promise<void> {
     const running = this.#test(connectionId, isWhole).finally(() => this.#running.delete(connectionId))
     this.#running.set(connectionId, running)
@@ -211,7 +209,7 @@ export class NetworkTests {
   }
 }
 
-/** Milliseconds until a loss is looked at again. A node that cannot be asked can wait. */
+/** Broken routes are retested early, unless one of their nodes could not take part in the test. */
 function waitFor(latest: NetworkTest | null): number {
   const silent = new Set(latest?.nodes.flatMap(({ id, untested }) => (untested === '' ? [] : [id])))
   const broken = latest?.broken.filter(({ from, to }) => !silent.has(from) && !silent.has(to)) ?? []

@@ -1,4 +1,4 @@
-// Opens a port of the swarm in a node's firewall, as the latest network test offers it, and tests again.
+// Opens a Swarm port in a node's firewall with the fix from the latest network test, then tests again.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
 import { consequence } from '../../../core/actions/consequence.ts'
@@ -11,7 +11,7 @@ interface Offered {
   readonly id: string
   readonly name: string
   readonly remedy: Remedy
-  /** All that runs there. */
+  /** Includes the commands that persist the rule, if requested. */
   readonly commands: readonly string[]
 }
 
@@ -24,17 +24,17 @@ async function offered(
   if (remedy === null) {
     throw new AppError(
       'input.invalid',
-      `The latest network test found no rule on ${name} that shuts ${port}.`,
+      `The latest network test found no rule on ${name} that blocks ${port}.`,
       {
         field: 'port',
-        hint: 'Test the network again: it may be open by now.',
+        hint: 'The port may already be open. Run the network test again.',
       },
     )
   }
   if (lasting && remedy.keep?.length === 0) {
-    throw new AppError('input.invalid', `How ${name} keeps its firewall rules is not known.`, {
+    throw new AppError('input.invalid', `Swarmdeck does not know how to save firewall rules on ${name}.`, {
       field: 'lasting',
-      hint: 'Open the port until the next restart, and save the rules there by hand.',
+      hint: 'Open the port until the next restart, then save the rules on the node manually.',
     })
   }
   return { id, name, remedy, commands: [...remedy.commands, ...(lasting ? (remedy.keep ?? []) : [])] }
@@ -61,7 +61,7 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
       {
         title: remedy.label,
         async *take(_, signal): AsyncGenerator<Glimpse, Outcome> {
-          yield { detail: `${name} runs the commands` }
+          yield { detail: `Running the commands on ${name}` }
           const host = await tools.nodeHost(id, signal)
           if (host.simulated !== undefined) await host.simulated('openPort', signal)
           else
@@ -74,15 +74,15 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
       {
         title: 'Test the network again',
         async *take(): AsyncGenerator<Glimpse, Outcome> {
-          yield { detail: 'Every node sends to every other one' }
+          yield { detail: 'Sending packets between all nodes' }
           await tools.network.test()
           return tools.network.remedy(id, wish.port) === null
             ? { state: 'done', detail: `${wish.port} on ${name} is open` }
             : {
                 state: 'failed',
                 detail: 'Packets are still dropped',
-                error: new AppError('engine.failed', `${wish.port} on ${name} is still shut.`, {
-                  hint: 'Another rule may drop the packets: Nodes, Network test names it.',
+                error: new AppError('engine.failed', `${wish.port} on ${name} is still blocked.`, {
+                  hint: 'Another rule may be dropping the packets. See Nodes ▸ Network test.',
                 }),
               }
         },
@@ -90,7 +90,7 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
     ]
     const closing = {
       done: () => `${wish.port} on ${name} is open`,
-      standing: () => `${name} was asked to open ${wish.port}`,
+      standing: () => `Tried to open ${wish.port} on ${name}`,
     }
     return {
       target: { kind: 'node', id, name },

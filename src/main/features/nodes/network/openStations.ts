@@ -1,4 +1,4 @@
-// Machines that take part in a test: each is reached, and told what to do from then on.
+// Connects to each node in a network test and starts its probe script.
 import type { Host } from '../../../core/hosts/host.ts'
 import { Slots } from '../../../core/jobs/slots.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
@@ -7,15 +7,14 @@ import { openStation, type Station } from './station.ts'
 export interface Opened {
   readonly stations: ReadonlyMap<string, Station>
   readonly hosts: ReadonlyMap<string, Host>
-  /** Why others take no part. */
+  /** Error messages for the nodes that cannot take part, by id. */
   readonly failed: ReadonlyMap<string, string>
 }
 
-/** Links that are opened side by side. */
 const together = 16
 const patienceMs = 20_000
 
-/** @param signal ends them all. Throws only its reason. */
+/** @param signal stops all probe scripts. Only its abort reason is thrown. */
 export async function openStations(
   ids: readonly string[],
   hostOf: (id: string, signal: AbortSignal) => Promise<Host>,
@@ -35,7 +34,7 @@ export async function openStations(
         hosts.set(id, host)
       } catch (error) {
         signal.throwIfAborted()
-        failed.set(id, toAppError(error, 'Reaching it').message)
+        failed.set(id, toAppError(error, 'Connecting to the node').message)
       } finally {
         release()
       }

@@ -1,10 +1,10 @@
-// Programs that hold the ports that Swarm needs on a machine that is in no swarm yet.
+// Finds processes that already use Swarm's ports on a server that has not joined a swarm yet.
 import type { Host } from '../../../core/hosts/host.ts'
 
 const script = `LC_ALL=C; export LC_ALL
 { ss -Hlntup || netstat -lntup; } 2>/dev/null`
 
-/** By label, as in `7946/udp`. Nothing where it cannot be told. @throws only the signal's reason */
+/** Returns process names by port, such as `7946/udp`. Empty on failure. @throws only the signal's reason */
 export async function portHolders(
   host: Host,
   asRoot: boolean,
@@ -19,7 +19,7 @@ export async function portHolders(
   }
 }
 
-/** Lines of `ss -lntup` or `netstat -lntup`. Without root, only the login's own programs are named. */
+/** Parses `ss -lntup` or `netstat -lntup`. Without root, they name only the user's own processes. */
 export function parseHolders(said: string): ReadonlyMap<string, string> {
   return new Map(
     said.split('\n').flatMap((line): [string, string][] => {
@@ -30,7 +30,7 @@ export function parseHolders(said: string): ReadonlyMap<string, string> {
         .find((word, at) => at > 0 && /:\d+$/.test(word))
       const port = local?.split(':').at(-1)
       const name = /users:\(\("([^"]+)"/.exec(line)?.[1] ?? /\s\d+\/([^\s:]+)/.exec(line)?.[1]
-      // Docker's engine is no stranger at these ports: it has begun to take part in a swarm.
+      // dockerd on these ports is not a conflict. It means that the server has started to join a swarm.
       if (proto === undefined || port === undefined || name === undefined || name === 'dockerd') return []
       return [[`${port}/${proto}`, name]]
     }),

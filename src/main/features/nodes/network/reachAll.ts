@@ -1,5 +1,5 @@
-// Who reaches whom among machines that are to become a swarm, or to join one. Nothing listens there for it: that a packet or a
-// connection arrived is told by the counters of the machine that got it.
+// Tests connectivity between servers before they form or join a swarm. No listener is started; the receiver's
+// kernel counters show whether a packet or connection arrived.
 import type { ReachPort, ReachProbe } from '../../../../shared/model/machineCheck.ts'
 import type { MachineFacts } from '../../../../shared/model/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -15,10 +15,10 @@ export interface ReachMachine {
   readonly name: string
   readonly host: Host
   readonly facts: MachineFacts
-  /** Where the others will reach it. */
+  /** The address that the other servers will use. */
   readonly address: string
   readonly manager: boolean
-  /** In a swarm already, or on its way into one: its engine holds the ports, or will, so nothing else may listen there. */
+  /** Already in a swarm or joining one. Docker uses the ports or soon will, so nothing else may listen on them. */
   readonly member: boolean
 }
 
@@ -28,7 +28,7 @@ interface Wanted extends Way {
   readonly target: ReachMachine
 }
 
-/** The engine of a member writes a line into its log about each that is no gossip. */
+/** Sends fewer packets to a member's gossip port, because Docker logs every invalid one. */
 const packets = (way: Wanted): number => (way.target.member && way.name === 'gossipUdp' ? 6 : 20)
 
 /** Errors: only the signal's reason. */
@@ -67,7 +67,7 @@ export async function reachAll(
     const ways = wanted.filter((way) => {
       const reason = [way.source, way.target].flatMap(({ id, name }) => {
         const failure = opened.failed.get(id)
-        return failure === undefined ? [] : [`${name} could not take part: ${failure}`]
+        return failure === undefined ? [] : [`${name} could not be tested: ${failure}`]
       })[0]
       const holder = holderOf(way)
       if (reason !== undefined) onProbe({ ...probeOf(way), reason })
@@ -86,7 +86,7 @@ export async function reachAll(
   }
 }
 
-/** Every ordered pair on every port, the control plane only towards managers; in an order that keeps all machines busy. */
+/** Covers every ordered pair and port (the control plane only toward managers), ordered to keep all servers busy. */
 function wantedWays(machines: readonly ReachMachine[], dataPathPort: number): Wanted[] {
   return machines.slice(1).flatMap((_, index) =>
     machines.flatMap((source, at) => {
@@ -106,7 +106,6 @@ function wantedWays(machines: readonly ReachMachine[], dataPathPort: number): Wa
   )
 }
 
-/** What could not be tried. */
 const probeOf = ({ from, to, name, port, proto }: Wanted): ReachProbe => ({
   from,
   to,
@@ -125,7 +124,7 @@ const probeOf = ({ from, to, name, port, proto }: Wanted): ReachProbe => ({
 const heldBy = ({ target, port, proto }: Wanted, holder: string): Partial<ReachProbe> => ({
   state: 'blocked',
   holder,
-  reason: `${holder} on ${target.name} holds ${port}/${proto} already, and Swarm needs it: stop it there, or let it use another port.`,
+  reason: `${holder} on ${target.name} is already using ${port}/${proto}, which Swarm needs. Stop it or move it to another port.`,
 })
 
 function found(
@@ -136,9 +135,12 @@ function found(
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = tried ?? {}
   if (state === 'open' || state === 'closed')
     return { state: 'open', sent, arrived: Math.max(1, arrived), latencyMs }
-  if (state === 'unable') return { reason: `${source.name} has neither bash nor Python 3 to send with.` }
+  if (state === 'unable') return { reason: `${source.name} needs bash or Python 3 to send test packets.` }
   if (state === 'unclear')
-    return { sent, reason: `Too many other packets arrive at ${target.name} to tell whether these do.` }
+    return {
+      sent,
+      reason: `${target.name} receives too much other traffic to tell whether the test packets arrived.`,
+    }
   return {
     state: 'blocked',
     sent,

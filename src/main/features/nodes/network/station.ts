@@ -1,12 +1,12 @@
-// One node that takes part in a network test: a small script there counts the UDP packets that come in, sends some, and opens
-// connections, each when it is told to. It needs no root and no container; sending needs bash or Python 3.
+// Runs a small script on a node that counts incoming UDP packets, sends packets and opens connections on
+// command. It needs neither root nor a container, but sending requires bash or Python 3.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 
-/** The test's own word after each answer. */
+/** Marks the end of each response. */
 const done = 'done'
 
-/** `count`, `send ADDRESS PORT TIMES`, `connect PORT ADDRESS…`: a line each. */
+/** Reads one command per line: `count`, `send ADDRESS PORT TIMES` or `connect PORT ADDRESS…`. */
 const program = String.raw`
 if command -v bash >/dev/null; then with=bash
 elif command -v python3 >/dev/null; then with=python3
@@ -54,32 +54,30 @@ done
 `.trimStart()
 
 export interface Counts {
-  /** UDP packets that came in, taken by a program or not. */
+  /** Received UDP packets, whether or not a process was listening. */
   readonly packets: number
-  /** Connections that the kernel refused because nothing listens. What a packet filter refuses is not among them. */
+  /** Connections that the kernel refused because nothing was listening. Excludes firewall rejections. */
   readonly refusals: number
 }
 
 export interface Answered {
-  /** `refused`: by the kernel there, or by a packet filter. */
+  /** `refused` can come from the target's kernel or from a firewall. */
   readonly state: 'open' | 'refused'
-  /** Milliseconds. */
   readonly latencyMs: number
 }
 
 export interface Station {
-  /** All since the machine started. */
+  /** Totals since boot. */
   count(): Promise<Counts>
-  /** False where the node has nothing to send with. */
+  /** Returns false if the node has neither bash nor Python 3. */
   send(address: string, port: number, times: number): Promise<boolean>
-  /** By address; missing where nobody answered. Null where it has nothing to try it with. */
+  /** Returns results by address, omitting those that did not respond. Null without bash or Python 3. */
   connect(port: number, addresses: readonly string[]): Promise<ReadonlyMap<string, Answered> | null>
 }
 
-/** No order takes longer on a node that is well; milliseconds. */
 const patienceMs = 10_000
 
-/** @param opening how long it may take to begin @param signal ends it. Errors: those of the host. */
+/** `connectSignal` aborts only the connection attempt; `signal` stops the script. Host errors are passed on. */
 export async function openStation(host: Host, opening: AbortSignal, signal: AbortSignal): Promise<Station> {
   const shell = await host.shell(opening)
   const orders = new Orders()
@@ -104,17 +102,17 @@ export async function openStation(host: Host, opening: AbortSignal, signal: Abor
       },
     })
     .then((): never => {
-      throw new AppError('host.commandFailed', `The network test on ${host.address} ended early.`)
+      throw new AppError('host.commandFailed', `The network test on ${host.address} exited unexpectedly.`)
     })
   ended.catch(() => {})
   let last: Promise<unknown> = Promise.resolve()
   const ask = (order: string): Promise<string[]> => {
-    // After one that was not answered, nobody knows what an answer is about.
+    // After a timeout, responses can no longer be matched to commands, so all later commands fail too.
     const next = last.then(async () => {
       const told = new Promise<string[]>((resolve, reject) => {
         answer = resolve
         setTimeout(
-          () => reject(new AppError('timeout', `${host.address} does not answer.`)),
+          () => reject(new AppError('timeout', `${host.address} is not responding.`)),
           patienceMs,
         ).unref()
       })
@@ -124,7 +122,7 @@ export async function openStation(host: Host, opening: AbortSignal, signal: Abor
     last = next
     return next
   }
-  // So that a machine on which no script can run is known at once.
+  // Fail early if the script cannot run on this node.
   await Promise.race([ask('count'), ended])
   return {
     count: async () => countIn(await ask('count')),
@@ -143,7 +141,7 @@ export async function openStation(host: Host, opening: AbortSignal, signal: Abor
   }
 }
 
-/** Lines of /proc/net/snmp, whose figures follow a line of their names, and of snmp6. */
+/** Parses /proc/net/snmp, in which each line of values follows a line of names, and /proc/net/snmp6. */
 export function countIn(lines: readonly string[]): Counts {
   const figures = new Map<string, number>()
   for (const [index, line] of lines.entries()) {
@@ -160,7 +158,7 @@ export function countIn(lines: readonly string[]): Counts {
   }
 }
 
-/** What is fed to the script, line by line. */
+/** Feeds lines to the script's stdin. */
 class Orders implements AsyncIterable<Uint8Array> {
   readonly #waiting: string[] = []
   #wake: () => void = () => {}

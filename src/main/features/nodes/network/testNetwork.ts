@@ -1,4 +1,4 @@
-// One network test of a swarm: who takes part, which ways are tried, and why the lost ones are lost.
+// Runs one network test: chooses the routes, probes them and explains the failures.
 import { reachPort, type ReachPort } from '../../../../shared/model/machineCheck.ts'
 import type { BrokenWay, NetworkNode, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -12,17 +12,16 @@ export interface TestWish {
   readonly nodes: readonly Pick<NetworkNode, 'id' | 'name' | 'address' | 'manager'>[]
   readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
   readonly dataPathPort: number
-  /** All ports of all pairs. Else the data path, between a part of the nodes where there are many. */
+  /** Tests all ports and pairs. Otherwise tests only the data path, on a sample of pairs in large swarms. */
   readonly isWhole: boolean
-  /** What was broken is tried again in any case. */
+  /** Routes that were broken in this test are always retested. */
   readonly before: NetworkTest | null
-  /** How many such tests there were: each takes other pairs. */
+  /** Counts the tests so far, so that each one samples different pairs. */
   readonly round: number
 }
 
-/** So many others a node sends to in one test. */
 const mostPartners = 8
-/** The engine writes a line into its log about each that is no gossip. */
+/** Kept low because Docker logs every invalid gossip packet. */
 const gossipPackets = 6
 
 export const swarmPorts = (dataPathPort: number) =>
@@ -35,7 +34,7 @@ export const swarmPorts = (dataPathPort: number) =>
 
 type NamedWay = Way & { readonly name: ReachPort }
 
-/** Errors: the signal's reason. A node that cannot take part is told of in the answer. */
+/** Throws only the signal's reason. Nodes that cannot take part are reported in the result. */
 export async function testNetwork(wish: TestWish, signal: AbortSignal): Promise<NetworkTest> {
   const began = performance.now()
   const { nodes, before } = wish
@@ -55,7 +54,7 @@ export async function testNetwork(wish: TestWish, signal: AbortSignal): Promise<
       {
         ends: nodes,
         times: ({ name }) => (name === 'gossipUdp' ? gossipPackets : many ? 20 : 50),
-        // An engine that does not listen is out of the swarm's network, too.
+        // A node is also isolated if Docker is not listening on the port.
         isBroken: ({ state }) => state === 'lost' || state === 'refused' || state === 'closed',
       },
       until,
@@ -79,7 +78,7 @@ export async function testNetwork(wish: TestWish, signal: AbortSignal): Promise<
   }
 }
 
-/** In the order of distance, so that all nodes send and get at the same time. */
+/** Ordered by distance in the node list, so that all nodes send and receive at the same time. */
 function waysOf(
   { nodes, dataPathPort, isWhole, before, round }: TestWish,
   stations: ReadonlyMap<string, Station>,
@@ -126,7 +125,7 @@ function waysOf(
 
 const keyOf = (from: string, to: string, port: ReachPort): string => `${from} ${to} ${port}`
 
-/** What was not tried this time is as it was. */
+/** Routes that were not probed this time keep their previous result. */
 function lettersOf(
   { nodes, isWhole }: TestWish,
   tried: ReadonlyMap<NamedWay, Tried>,
@@ -189,7 +188,7 @@ function brokenOf(
       },
     ]
   })
-  // A node that cannot be asked for now has not mended anything.
+  // A broken route stays broken while one of its nodes cannot be tested.
   const isThere = (id: string): boolean => nodes.some((node) => node.id === id)
   const unknown = [...known.values()].filter(
     ({ from, to }) => isThere(from) && isThere(to) && (untested.has(from) || untested.has(to)),

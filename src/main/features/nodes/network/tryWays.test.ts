@@ -1,4 +1,3 @@
-// Lost packets told from others that come at the same time.
 import { expect, it } from 'vitest'
 import type { Station } from './station.ts'
 import { tryWays, turnsOf, type Way } from './tryWays.ts'
@@ -12,7 +11,7 @@ const ways = [1, 2, 3].flatMap((distance) =>
   }),
 )
 
-/** @param others packets a second that arrive at n2 from elsewhere */
+/** @param noiseRate unrelated packets per second that arrive at n2 */
 function stationsOf(isShut: (from: string, to: string) => boolean, others: number): Map<string, Station> {
   const counts = new Map<string, number>()
   const refused = new Map<string, number>()
@@ -29,7 +28,7 @@ function stationsOf(isShut: (from: string, to: string) => boolean, others: numbe
           if (!isShut(id, address)) counts.set(address, (counts.get(address) ?? 0) + times)
           return true
         },
-        // Nothing listens. The kernel counts what it refuses, a packet filter does not.
+        // Nothing is listening. Refusals by the kernel are counted, but those by a firewall are not.
         connect: async (_port, addresses) => {
           for (const address of addresses)
             if (!isShut(id, address)) refused.set(address, (refused.get(address) ?? 0) + 1)
@@ -45,18 +44,18 @@ const lostOn = async (stations: Map<string, Station>): Promise<string[]> =>
     state === 'open' ? [] : [`${from} ${to} ${state}`],
   )
 
-it('All nodes send at once, each to another one', () => {
+it('all nodes send at the same time, each to a different node', () => {
   expect(turnsOf(ways).map((turn) => turn.length)).toEqual([4, 4, 4])
 })
 
-it('A loss is found with its direction, also where thousands of other packets arrive', async () => {
+it('finds the direction that loses packets, even with heavy background traffic', async () => {
   const isShut = (from: string, to: string): boolean => from === 'n3' && to === 'n2'
   expect(await lostOn(stationsOf(isShut, 0))).toEqual(['n3 n2 lost'])
   expect(await lostOn(stationsOf(isShut, 2000))).toEqual(['n3 n2 lost'])
   expect(await lostOn(stationsOf(() => false, 2000))).toEqual([])
 })
 
-it('A refused connection arrives where the machine itself refused it', async () => {
+it('treats a refused connection as delivered if the target’s kernel refused it', async () => {
   const isShut = (from: string, to: string): boolean => from === 'n1' && to === 'n4'
   const asked = ways.map((way): Way => ({ ...way, proto: 'tcp', port: 2377 }))
   const tried = await tryWays(stationsOf(isShut, 0), asked, () => 1, never)

@@ -1,11 +1,11 @@
-// Whether packets arrive, on many ways between nodes. In each turn a node sends to one other and gets from one other at most, so that the
-// receiver's own count of UDP packets tells whether they came. Other packets are counted, too: what they could hide is tried again
-// with more.
+// Checks whether packets arrive on many routes. In each batch, a node sends to at most one node and receives
+// from at most one, so the receiver's UDP counter shows whether the packets arrived. The counter includes
+// unrelated traffic, so inconclusive routes are retried with more packets.
 import type { Station } from './station.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 export interface Way {
-  /** Ids of nodes. */
+  /** `from` and `to` are node ids. */
   readonly from: string
   readonly to: string
   readonly address: string
@@ -15,8 +15,8 @@ export interface Way {
 
 export interface Tried {
   /**
-   * `closed`: it arrives, but nothing listens there. `refused`: turned away before. `unable`: nothing to send with. `unclear`: too
-   * many other packets came.
+   * `closed`: reachable, but nothing is listening. `refused`: rejected by a firewall. `unable`: the sender has no
+   * tool to send with. `unclear`: there was too much unrelated traffic.
    */
   readonly state: 'open' | 'closed' | 'lost' | 'refused' | 'unclear' | 'unable'
   readonly sent: number
@@ -26,13 +26,17 @@ export interface Tried {
 
 export type Stations = ReadonlyMap<string, Station>
 
-/** Packets need this long from one end to the other and into the count; milliseconds. */
+/** Time for packets to arrive and appear in the counter. */
 const settleMs = 60
-/** Without a packet of ours, to see how many others come. */
+/** How long to measure background traffic before sending. */
 const quietMs = 150
 const mostPackets = 4000
 
-/** @param times packets on each way @param isRepeated who refuses connections is known by now. Errors: the signal's reason. */
+/**
+ * Throws only the signal's reason.
+ * @param times number of packets to send on a route
+ * @param isRetry skips finding out who refused a connection, which is already known
+ */
 export async function tryWays<Each extends Way>(
   stations: Stations,
   ways: readonly Each[],
@@ -63,7 +67,7 @@ export async function tryWays<Each extends Way>(
   const first = await counts(receivers)
   await pause(quietMs, signal)
   const second = await counts(receivers)
-  /** Other packets a millisecond. */
+  /** Unrelated packets per millisecond. */
   const noise = new Map(
     [...second].map(([id, { packets: now, at }]) => {
       const before = first.get(id) ?? { packets: now, at: 0 }
@@ -109,18 +113,18 @@ export async function tryWays<Each extends Way>(
 }
 
 interface Counted {
-  /** Not a number where the node no longer answers. */
+  /** NaN if the node has stopped responding. */
   readonly packets: number
   readonly at: number
 }
 
-/** @param others as many packets may have come from elsewhere */
+/** @param noisePackets upper estimate of the unrelated packets in `counted` */
 export function judge(sent: number, counted: number, others: number): 'open' | 'lost' | 'unclear' {
   if (counted < sent / 2) return 'lost'
   return counted - others >= sent / 2 ? 'open' : 'unclear'
 }
 
-/** All ways, in as few turns as it takes: in each, no node sends twice or gets twice. */
+/** Groups routes into as few batches as needed, so that no node sends or receives twice in one batch. */
 export function turnsOf<Each extends Way>(ways: readonly Each[]): Each[][] {
   const turns: { readonly ways: Each[]; readonly busy: Set<string> }[] = []
   for (const way of ways) {
@@ -133,7 +137,7 @@ export function turnsOf<Each extends Way>(ways: readonly Each[]): Each[][] {
   return turns.map((turn) => turn.ways)
 }
 
-/** All at once. What is refused is tried again, as only the target's own count tells who refused it. */
+/** Connects in parallel. Refused connections are repeated, because only the target's counter shows who refused. */
 async function tryConnections<Each extends Way>(
   stations: Stations,
   ways: readonly Each[],
@@ -152,7 +156,7 @@ async function tryConnections<Each extends Way>(
     )
   await tryAll(ways)
   if (isRepeated) return found
-  /** How many connections each machine itself refused meanwhile. */
+  /** Connects again and returns how many connections each target's kernel refused. */
   const refusedIn = async (all: readonly Each[]): Promise<ReadonlyMap<string, number>> => {
     const targets = [...new Set(all.map(({ to }) => to))]
     const count = () =>
@@ -177,7 +181,7 @@ async function tryConnections<Each extends Way>(
   const refused = ways.filter((way) => found.get(way)?.state === 'refused')
   for (const own of Map.groupBy(refused, ({ port }) => port).values()) {
     const counted = await refusedIn(own)
-    // Mostly all of them arrive at a machine, or none does. Others that come by are one at most.
+    // Usually either all connections reach a node or none do. Allow for one unrelated connection.
     const mixed = [...Map.groupBy(own, ({ to }) => to)].flatMap(([to, into]) => {
       const count = counted.get(to) ?? 0
       if (count < connections * into.length - 1) return count > 1 ? into : []
@@ -192,10 +196,10 @@ async function tryConnections<Each extends Way>(
   return found
 }
 
-/** So many on each way are told from others that come by. */
+/** Enough to distinguish the test from unrelated connections. */
 const connections = 3
 
-/** @param ways from one node to one port */
+/** @param routes must share the source node and the port */
 async function connect(stations: Stations, ways: readonly Way[]): ReturnType<Station['connect']> {
   const [first] = ways
   if (first === undefined) return null

@@ -1,4 +1,3 @@
-// Opens the page where all missing links are given at once.
 import { Button, type ButtonProps } from '@mantine/core'
 import { useState, type ReactNode } from 'react'
 import { useClusterSelect } from '../../../api/cluster.ts'
@@ -10,9 +9,9 @@ import { useProgramBlock } from '../../actions/useBlocked.ts'
 export interface ConnectNodesButtonProps extends Pick<ButtonProps, 'size'> {
   readonly connectionId: string
   readonly children?: ReactNode
-  /** An open dialog stays when its button goes: the last node may be connected meanwhile. */
+  /** Hides only the button, so that the dialog stays open after the last node connects. */
   readonly hidden?: boolean
-  /** After the dialog closed: what was missing may be there now. */
+  /** Lets the caller reload data that may now be available. */
   readonly onClosed?: () => void
 }
 
@@ -41,7 +40,7 @@ export function ConnectNodesButton({
   )
 }
 
-/** Only where nodes run that cannot be measured: most need a host key confirmed or a login. One that is down needs other help. */
+/** Shown if ready nodes have no metrics, usually for lack of a trusted host key or credentials. Ignores down nodes. */
 export function ConnectMissingNodes({
   connectionId,
   size,

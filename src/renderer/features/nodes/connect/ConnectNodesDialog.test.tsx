@@ -1,4 +1,3 @@
-// All nodes that are not connected on one page: what each needs, given once and tried together.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
@@ -57,7 +56,7 @@ const row = (name: string) => {
 }
 const connect = () => userEvent.click(screen.getByRole('button', { name: /^Connect/ }))
 
-it('takes one login for the nodes that refused the connection’s, and the host keys, in one go', async () => {
+it('submits host keys and a shared login for the rejected nodes together', async () => {
   const refused = new AppError('ssh.authFailed', 'root was refused.')
   const drawn = draw(
     [
@@ -77,7 +76,7 @@ it('takes one login for the nodes that refused the connection’s, and the host 
   expect(row('node2').getByText('Host key not confirmed')).toBeVisible()
   expect(row('node3').getByText('Login refused')).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
-  // The key is compared by nobody yet, so that node is left alone; a missing field is marked and nothing is sent.
+  // node2 is skipped until its key is verified. The empty field is flagged, and nothing is sent.
   await connect()
   expect(await screen.findByText('Enter the login.')).toBeVisible()
   expect(drawn.inputsOf('nodes.setLogin')).toEqual([])
@@ -101,11 +100,11 @@ it('takes one login for the nodes that refused the connection’s, and the host 
   expect(await row('node4').findByText(/root was refused\./)).toBeVisible()
 })
 
-it('takes a login of its own for a node, at another address', async () => {
+it('accepts a separate login and address for one node', async () => {
   const drawn = draw([link(1, null), link(2, 'ssh.unreachable')])
   expect(await screen.findByText(/^1 of 2 nodes not connected/)).toBeVisible()
   await userEvent.click(row('node2').getByRole('combobox', { name: 'Login for node2' }))
-  await userEvent.click(await screen.findByRole('option', { name: 'Its own login' }))
+  await userEvent.click(await screen.findByRole('option', { name: 'Separate login' }))
   const host = row('node2').getByLabelText('Host')
   expect(host).toHaveValue('10.20.0.12')
   await userEvent.clear(host)
@@ -119,7 +118,7 @@ it('takes a login of its own for a node, at another address', async () => {
   )
 })
 
-it('tests what nobody tried yet, and says when all are connected', async () => {
+it('tests untested nodes automatically and reports when all are connected', async () => {
   const drawn = draw([link(1, null), { ...link(2, null), state: { state: 'untested' } }])
   await waitFor(() =>
     expect(drawn.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n2', ask: true }]),
@@ -130,7 +129,7 @@ it('tests what nobody tried yet, and says when all are connected', async () => {
   expect(screen.queryByRole('button', { name: /^Connect/ })).toBeNull()
 })
 
-it('has each code answered in the row of its node', async () => {
+it('shows a one-time code prompt in the node’s row', async () => {
   const question = { askId: 'q', host: '10.20.0.12', title: '', prompts: [{ text: 'Code:', echo: false }] }
   const drawn = draw([link(1, null), { ...link(2, null), state: { state: 'asking', ...question } }], {
     'nodes.answerLink': () => {},

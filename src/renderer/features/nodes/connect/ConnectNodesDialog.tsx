@@ -1,4 +1,4 @@
-// All nodes that Swarmdeck cannot reach yet, on one page: why, the host keys to confirm and the logins, tested together.
+// Collects host keys and credentials for all unconnected nodes and tests them together.
 import { Button, Modal, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
@@ -17,9 +17,9 @@ import dialog from '../../connections/Dialog.module.css'
 import classes from './ConnectNodes.module.css'
 
 const loginWords: readonly { readonly value: LoginChoice; readonly label: string }[] = [
-  { value: 'connection', label: 'As the connection' },
+  { value: 'connection', label: 'Same as cluster' },
   { value: 'shared', label: 'Shared login' },
-  { value: 'own', label: 'Its own login' },
+  { value: 'own', label: 'Separate login' },
 ]
 
 export interface ConnectNodesDialogProps {
@@ -48,7 +48,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
         <p className={dialog.intro} role="status">
           {headline(nodes, open.length)}
         </p>
-        {rows === null && <LoadingRows label="Reading the links" rows={3} />}
+        {rows === null && <LoadingRows label="Loading connections" rows={3} />}
         {rows !== null && rows.length > 0 && (
           <ul className={classes.nodes} aria-label="Nodes">
             {rows.map((row) => (
@@ -73,8 +73,8 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
           <fieldset className={classes.part}>
             <legend>{comparison.keys.length === 1 ? 'Host key' : 'Host keys'} to confirm</legend>
             <p className={dialog.intro}>
-              Compare each key once, on the machine’s own console or with what your provider shows. From then
-              on any other key is refused.
+              Compare each key with the one shown on the server’s console or by your provider. After that,
+              Swarmdeck rejects any other key.
             </p>
             <KeysToCompare comparison={comparison} />
           </fieldset>
@@ -96,10 +96,10 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
 }
 
 function headline({ rows, connected }: ConnectNodes, missing: number): string {
-  if (rows === null) return 'Looking at the links to all nodes.'
+  if (rows === null) return 'Checking the connections to all nodes.'
   const total = rows.length + connected.length
   if (missing === 0) return `All ${formatPlural(total, 'node')} connected.`
-  return `${missing} of ${formatPlural(total, 'node')} not connected. Figures, terminals, images and volumes of a node are read over its own connection.`
+  return `${missing} of ${formatPlural(total, 'node')} not connected. Metrics, terminals, images and volumes need a direct connection to each node.`
 }
 
 interface NodeRowProps {
@@ -136,12 +136,12 @@ function NodeRow({ connectionId, row, nodes }: NodeRowProps) {
         />
       )}
       {link.state.state === 'asking' && (
-        <div className={classes.own}>
+        <div className={classes.fields}>
           <LinkQuestion connectionId={connectionId} link={link} />
         </div>
       )}
       {isOpen && login === 'own' && (
-        <div className={classes.own}>
+        <div className={classes.fields}>
           <HopFields
             hop={nodes.own(row)}
             onChange={(hop) => nodes.setOwn(nodeId, hop)}

@@ -1,4 +1,4 @@
-// What each node needs before it can be reached, and the login that its form sends. Pure.
+// Builds the rows of the Connect nodes dialog and reads their login forms.
 import type { AppErrorData, ErrorCode } from '../../../../shared/errors.ts'
 import type { Connection, SshHop } from '../../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -9,22 +9,22 @@ import { emptyForm, emptyHop, formOf, readForm, type HopForm } from '../../conne
 import { asksUser, hostKeyOf, type HostKeyDetails } from '../../connections/hostKeyDetails.ts'
 import { linkStatus } from '../linkWords.ts'
 
-/** `connection`: as the connection logs in. `shared`: the login given once for several nodes. `own`: one for this node. */
+/** `connection`: the cluster's credentials. `shared`: entered once for several nodes. `own`: for this node only. */
 export type LoginChoice = 'connection' | 'shared' | 'own'
 
 export interface ConnectRow {
   readonly link: NodeLink
   readonly address: string
   readonly status: StatusAndWord
-  /** What is being tried, or why it did not work; null where it works. */
+  /** The current step or the error. Null once connected. */
   readonly detail: string | null
   readonly error: AppErrorData | null
-  /** The host key that has to be compared first. */
+  /** An unknown host key that the user must verify first. */
   readonly key: HostKeyDetails | null
   readonly login: LoginChoice
 }
 
-/** The machine answered, but refused this login. */
+/** The node responded, but the login failed. */
 const refusals: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',
@@ -39,7 +39,7 @@ export const isReady = ({ state }: NodeLink): boolean => state.state === 'ready'
 export const isUnderway = ({ state }: NodeLink): boolean =>
   state.state === 'testing' || state.state === 'asking'
 
-/** @param refused why the login given last was not kept @param chosen by the user */
+/** @param loginError why the last submitted login was not saved */
 export function connectRow(
   link: NodeLink,
   node: SwarmNode | undefined,
@@ -74,13 +74,13 @@ function detailOf(
 
 function problem(error: AppErrorData): StatusAndWord {
   const { code } = error
-  if (asksUser(error)) return { status: 'warn', word: 'Asks a question' }
+  if (asksUser(error)) return { status: 'warn', word: 'Input required' }
   if (code === 'ssh.hostKeyUnknown') return { status: 'warn', word: 'Host key not confirmed' }
   if (code === 'nodeLink.none') return { status: 'warn', word: 'Login missing' }
   if (refusals.has(code)) return { status: 'warn', word: 'Login refused' }
-  if (code.startsWith('docker.')) return { status: 'bad', word: 'Docker does not answer' }
+  if (code.startsWith('docker.')) return { status: 'bad', word: 'Docker is not responding' }
   if (code.startsWith('ssh.hostKey')) return { status: 'bad', word: 'Host key changed' }
-  return { status: 'bad', word: 'Out of reach' }
+  return { status: 'bad', word: 'Unreachable' }
 }
 
 function suggested(error: AppErrorData | null, address: string): LoginChoice {
@@ -89,13 +89,13 @@ function suggested(error: AppErrorData | null, address: string): LoginChoice {
   return error !== null && refusals.has(error.code) && !asksUser(error) ? 'shared' : 'connection'
 }
 
-/** A login to begin with: the connection's user, and a password, because what the connection has was refused. */
+/** Keeps the cluster's user but defaults to a password, because the cluster's credentials were rejected. */
 export function firstLogin(connection: Connection | null): HopForm {
   const { endpoint } = connection ?? {}
   return { ...emptyHop(), auth: 'password', user: endpoint?.kind === 'ssh' ? endpoint.user : '' }
 }
 
-/** What the node has already, else the login to begin with at its address. */
+/** Uses the node's saved SSH settings, or else the defaults with the node's address. */
 export function ownLogin({ link: { own }, address }: ConnectRow, first: HopForm): HopForm {
   const before = own === null ? null : formOf({ name: '', readOnly: false, endpoint: own })
   return before?.kind === 'ssh' ? before.target : { ...first, host: address }

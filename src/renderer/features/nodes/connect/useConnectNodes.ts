@@ -1,4 +1,4 @@
-// The nodes that cannot be reached yet, and what the user gives for them: all of it is tried at once.
+// Form state for the Connect nodes dialog.
 import { useEffect, useRef, useState } from 'react'
 import { useQueryClient } from '@tanstack/react-query'
 import type { AppErrorData } from '../../../../shared/errors.ts'
@@ -23,13 +23,13 @@ import {
   type LoginChoice,
 } from './connectRows.ts'
 
-/** The path of the login that several nodes share, where its errors stand. */
+/** The key in `errors` for the shared login. */
 export const sharedPath = 'shared'
 
 export interface ConnectNodes {
-  /** Null until the links are known. */
+  /** Null while loading. */
   readonly rows: readonly ConnectRow[] | null
-  /** Names of the nodes that were connected already. */
+  /** Names of the nodes that were already connected. */
   readonly connected: readonly string[]
   readonly comparison: KeyComparison
   readonly choose: (nodeId: string, login: LoginChoice) => void
@@ -37,10 +37,10 @@ export interface ConnectNodes {
   readonly setShared: (hop: HopForm) => void
   readonly own: (row: ConnectRow) => HopForm
   readonly setOwn: (nodeId: string, hop: HopForm) => void
-  /** By `shared` or a node's id. */
+  /** Keyed by `sharedPath` or node id. */
   readonly errors: Readonly<Record<string, FieldErrors>>
   readonly busy: boolean
-  /** The nodes that would be tried now. */
+  /** The nodes that `submit` would try to connect. */
   readonly ready: readonly ConnectRow[]
   readonly submit: () => Promise<void>
 }
@@ -57,13 +57,13 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   const [refused, setRefused] = useState<ReadonlyMap<string, AppErrorData>>(new Map())
   const [errors, setErrors] = useState<Readonly<Record<string, FieldErrors>>>({})
   const [busy, setBusy] = useState(false)
-  // Once listed, a node stays: its result stands where its problem stood.
+  // A node stays in the list after it connects, so that the user sees the result in the same row.
   const [listed, setListed] = useState<ReadonlySet<string>>(new Set())
   const all = links === null ? [] : [...links.values()]
   const fresh = all.filter((link) => !isReady(link) && !listed.has(link.nodeId))
   if (fresh.length > 0) setListed(new Set([...listed, ...fresh.map(({ nodeId }) => nodeId)]))
 
-  // What nobody tried yet, or could answer, and once: a login that was refused is not offered again unasked.
+  // Test untested nodes and nodes that need input, once each. Rejected logins are never retried automatically.
   const asked = useRef(new Set<string>())
   useEffect(() => {
     for (const { nodeId, state } of links?.values() ?? []) {
@@ -89,7 +89,7 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   )
   const own = (row: ConnectRow): HopForm => owns.get(row.link.nodeId) ?? ownLogin(row, firstLogin(connection))
 
-  /** The fields that are wrong are marked and nothing is sent. */
+  /** Flags invalid fields and returns null if there are any. */
   const read = (): readonly { readonly row: ConnectRow; readonly send: () => Promise<unknown> }[] | null => {
     const wrong: Record<string, FieldErrors> = {}
     const sends = ready.flatMap((row) => {

@@ -1,4 +1,4 @@
-// Which services can no longer talk to each other because of lost packets.
+// Lists the services that cannot reach each other because of packet loss.
 import { Link } from 'react-router'
 import { cutOffServices } from '../../../../shared/network/cutOffServices.ts'
 import type { BrokenWay } from '../../../../shared/model/networkTest.ts'
@@ -24,7 +24,7 @@ export function BrokenServices({
   const count = new Set(cut.flatMap(({ from, to }) => [from, ...to])).size
   return (
     <Panel
-      title="What this breaks"
+      title="Affected services"
       count={count === 0 ? undefined : formatPlural(count, 'service')}
       flush={cut.length > 0}
     >
@@ -34,7 +34,7 @@ export function BrokenServices({
           <li key={`${fromNode} ${from} ${toNode}`}>
             <StatusGlyph status="warn" size={14} />
             <span>
-              <Link to={address.service(connection.id, from)}>{from}</Link> on {names.get(fromNode)} does not
+              <Link to={address.service(connection.id, from)}>{from}</Link> on {names.get(fromNode)} cannot
               reach {formatList(to)} on {names.get(toNode)}
             </span>
           </li>

@@ -1,4 +1,4 @@
-// Earlier network tests, newest first; those one after the other with the same result are one line.
+// Network test history, newest first. Consecutive tests with the same result share a row.
 import type { NetworkRun } from '../../../../shared/model/networkTest.ts'
 import { formatCount, formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
@@ -16,7 +16,7 @@ export function EarlierTests({ runs }: { readonly runs: readonly NetworkRun[] })
   return (
     <Panel
       title="Earlier tests"
-      count={`${formatCount(total)} in 30 d, ${bad === 0 ? 'none' : formatCount(bad)} with a finding`}
+      count={`${formatCount(total)} in 30 d, ${bad === 0 ? 'none' : formatCount(bad)} with problems`}
       flush
     >
       <ul className={classes.list}>

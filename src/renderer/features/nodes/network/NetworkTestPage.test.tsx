@@ -1,4 +1,3 @@
-// The page of the network test: what is broken and what opens it, all well, nothing tested yet, and what its controls ask for.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -63,12 +62,12 @@ const draw = (state: Partial<NetworkState>) => {
 }
 const press = (name: string | RegExp) => userEvent.click(screen.getByRole('button', { name }))
 
-it('names the broken direction and its rule, and opens the port, also after a restart where that is asked for', async () => {
+it('shows the broken direction and its rule, and opens the port permanently on request', async () => {
   const { inputsOf } = draw({ latest: { ...test, ways: { data: '-ooo-xoo-' }, broken: [way] } })
   expect(
     await screen.findByRole('heading', { level: 2, name: /^1 of 6 directions is broken/ }),
   ).toHaveTextContent('1 of 6 directions is broken: node2 to node3 loses all overlay traffic.')
-  expect(screen.getByLabelText('Rule that was found')).toHaveTextContent(way.rule)
+  expect(screen.getByLabelText('Blocking rule')).toHaveTextContent(way.rule)
   expect(screen.getByRole('group', { name: 'Commands' })).not.toHaveTextContent('apt-get')
   await userEvent.click(screen.getByRole('checkbox', { name: /Keep it open/ }))
   expect(screen.getByRole('group', { name: 'Commands' })).toHaveTextContent('apt-get')
@@ -79,7 +78,7 @@ it('names the broken direction and its rule, and opens the port, also after a re
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('says that all is well without a panel beside the matrix; a cell opens one', async () => {
+it('shows no details panel for a healthy network until a cell is clicked', async () => {
   const { inputsOf } = draw({ latest: test })
   await screen.findByRole('heading', { name: 'All 6 directions are open.' })
   expect(screen.queryByRole('heading', { name: 'node1 to node2' })).toBeNull()
@@ -89,7 +88,7 @@ it('says that all is well without a panel beside the matrix; a cell opens one', 
   expect(inputsOf('nodes.testNetwork')).toHaveLength(1)
 })
 
-it('says what the test is for before the first one', async () => {
+it('shows an empty state before the first test', async () => {
   draw({})
   expect(await screen.findByRole('heading', { name: 'Not tested yet' })).toBeVisible()
 })

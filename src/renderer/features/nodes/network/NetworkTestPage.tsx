@@ -1,4 +1,4 @@
-// Whether every node reaches every other: who reaches whom, why not, what that breaks, and earlier tests.
+// Shows the connectivity matrix, the causes and effects of failures, and the test history.
 import { Button, Select } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useCallback, useMemo, useState } from 'react'
@@ -51,8 +51,8 @@ export function NetworkTestPage() {
       {state?.latest === null && (
         <EmptyState title={state.running ? 'Testing the network' : 'Not tested yet'}>
           {state.running
-            ? 'Every node sends some packets to every other one.'
-            : 'A firewall that drops packets between two nodes breaks services without an error anywhere. The test finds it.'}
+            ? 'Each node is sending test packets to the other nodes.'
+            : 'A firewall that drops packets between two nodes can break services without any error message. This test finds such problems.'}
         </EmptyState>
       )}
       {state !== null && state.latest !== null && <Result state={state} test={state.latest} />}
@@ -94,7 +94,7 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
           client.nodes.setNetworkInterval({ connectionId, minutes: Number(value) }).catch(tellFailure)
         }}
       />
-      {/* Nothing is changed by it: a read-only connection may test, too. */}
+      {/* The test changes nothing, so it is allowed on read-only connections. */}
       <DisabledReason reason={blocked === 'This connection is read-only' ? null : blocked}>
         <Button
           variant="default"
@@ -110,7 +110,7 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
 }
 
 function intervalWords(minutes: number): string {
-  if (minutes === 0) return 'Only by hand'
+  if (minutes === 0) return 'Manually'
   return minutes === 60 ? 'Every hour' : `Every ${minutes} min`
 }
 
@@ -123,7 +123,7 @@ function Result({ state, test }: ResultProps) {
   const cells = useMemo(() => cellsOf(test), [test])
   const ids = useMemo(() => shownNodes(test), [test])
   const worst = test.broken[0] === undefined ? null : pairOf(test.broken[0])
-  // null: the user chose none.
+  // Null means that the user cleared the selection.
   const [chosen, setChosen] = useState<string | null>()
   const selected = chosen === undefined ? worst : chosen
   const cell = selected === null ? undefined : cells.get(selected)
@@ -152,12 +152,12 @@ function Result({ state, test }: ResultProps) {
       </h2>
       <div className={classes.columns} data-aside={cell !== undefined || undefined}>
         <Panel
-          title="Who reaches whom"
+          title="Connectivity"
           count={`${formatPlural(test.nodes.length, 'node')}, ${formatCount(test.probes)} probes in ${formatSeconds(test.tookMs / 1000)}`}
           action={<OverlayTest latest={state.overlay} />}
         >
           <PairGrid
-            label="Who reaches whom"
+            label="Connectivity"
             ids={ids}
             names={names}
             notes={notes}
@@ -166,7 +166,7 @@ function Result({ state, test }: ResultProps) {
             onSelect={(pair) => setChosen(pair === selected ? null : pair)}
           />
           <p className={classes.legend}>
-            {tried.length > 1 && (test.nodes.length > 12 ? 'Each cell, all of:' : 'Each cell, in order:')}
+            {tried.length > 1 && (test.nodes.length > 12 ? 'Each cell combines:' : 'Ports in each cell:')}
             {tried.map(({ port, label, use }) => (
               <span key={port}>
                 <Square state="open" /> {port === 'data' ? (dataPort ?? label) : label} {use}
@@ -174,7 +174,8 @@ function Result({ state, test }: ResultProps) {
             ))}
             {ids.length < test.nodes.length && (
               <span>
-                {ids.length} of {formatCount(test.nodes.length)} nodes are shown, those with a fault first.
+                Showing {ids.length} of {formatCount(test.nodes.length)} nodes. Nodes with problems take
+                priority.
               </span>
             )}
             {tried.length === 1 && <span>“Test again” tries all ports.</span>}

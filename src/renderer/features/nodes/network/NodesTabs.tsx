@@ -1,4 +1,3 @@
-// The two pages of the nodes, as tabs beside the title.
 import { NavLink } from 'react-router'
 import { address } from '../../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
@@ -13,12 +12,12 @@ export function NodesTabs() {
     ({ health }) => health?.reasons.some(({ kind }) => kind === 'networkBroken') ?? false,
   )
   return (
-    <nav className={classes.tabs} aria-label="Pages of the nodes">
+    <nav className={classes.tabs} aria-label="Node pages">
       <NavLink to={address.nodes(connectionId)} end>
         All nodes <span className={classes.count}>{formatCount(count)}</span>
       </NavLink>
       <NavLink to={address.networkTest(connectionId)}>
-        {isBroken && <StatusGlyph status="bad" size={13} label="Packets are lost" />}
+        {isBroken && <StatusGlyph status="bad" size={13} label="Packet loss" />}
         Network test
       </NavLink>
     </nav>

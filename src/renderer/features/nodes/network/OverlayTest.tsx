@@ -1,4 +1,4 @@
-// The test of a whole overlay network: what it found last, and the button that begins it.
+// The latest overlay test result and the button that starts a new test.
 import type { OverlayTest as Latest } from '../../../../shared/model/networkTest.ts'
 import { useClusterSelect } from '../../../api/cluster.ts'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
@@ -23,7 +23,7 @@ export function OverlayTest({ latest }: { readonly latest: Latest | null }) {
       <ActionButton
         size="xs"
         action={{ kind: 'cluster.testOverlay' }}
-        unfit={isDemo ? 'The containers of the demo are simulated' : null}
+        unfit={isDemo ? 'Not available in the demo, because its containers are simulated' : null}
       >
         Test overlay…
       </ActionButton>

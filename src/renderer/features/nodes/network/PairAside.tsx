@@ -1,4 +1,4 @@
-// One direction: why packets are lost there, the rule, and the commands that open the way, with the button that runs them.
+// Details for one direction between two nodes: why packets are lost, the blocking rule and the fix.
 import { Button, Checkbox } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -73,7 +73,7 @@ function Ports({ cell, test }: Omit<PairAsideProps, 'names'>) {
   return (
     <>
       {reason !== undefined && <p>{reason}</p>}
-      {reason === undefined && tried.length === 0 && <p>This direction was not tested yet.</p>}
+      {reason === undefined && tried.length === 0 && <p>This direction has not been tested yet.</p>}
       <ul className={classes.ports}>
         {tried.map(({ port, state }) => {
           const { label = '', use = '' } = ports.find((each) => each.port === port) ?? {}
@@ -82,7 +82,7 @@ function Ports({ cell, test }: Omit<PairAsideProps, 'names'>) {
               <StatusWord status={glyphs[state]}>
                 {label} {use}
               </StatusWord>
-              <span className={typography.note}>{state === 'open' ? 'open' : 'could not be tried'}</span>
+              <span className={typography.note}>{state === 'open' ? 'open' : 'could not be tested'}</span>
             </li>
           )
         })}
@@ -97,12 +97,12 @@ function Broken({ way, names }: { readonly way: BrokenWay; readonly names: Reado
       <p>{way.reason}</p>
       <p className={typography.note}>
         Broken for <RelativeTime at={way.since} />
-        {way.tests === 1 && '. Another test in some seconds tells whether it lasts.'}
+        {way.tests === 1 && '. Swarmdeck will test again in a few seconds to confirm this.'}
       </p>
       {way.rule !== '' && (
         <>
           <h3>Rule on {way.place}</h3>
-          <pre className={classes.rule} tabIndex={0} aria-label="Rule that was found">
+          <pre className={classes.rule} tabIndex={0} aria-label="Blocking rule">
             {way.rule}
           </pre>
         </>
@@ -125,7 +125,7 @@ function Open({ remedy, port, name }: OpenProps) {
   const connectionId = useConnectionId()
   const blocked = useBlocked()
   const { keep } = remedy
-  // A package is installed only where the user asks for it.
+  // Off by default if it would install a package.
   const [isLasting, setLasting] = useState(
     keep !== undefined && keep.length > 0 && !keep.join().includes('install'),
   )
@@ -139,7 +139,7 @@ function Open({ remedy, port, name }: OpenProps) {
   const commands = [...remedy.commands, ...(isLasting ? (keep ?? []) : [])]
   return (
     <>
-      <h3>Remedy, runs on {name}</h3>
+      <h3>Fix to run on {name}</h3>
       <CommandLine label="Commands" wrap commands={commands.map(withSudo)} />
       {keep !== undefined && keep.length > 0 && (
         <Checkbox
@@ -151,7 +151,8 @@ function Open({ remedy, port, name }: OpenProps) {
       )}
       {keep?.length === 0 && (
         <p className={typography.note}>
-          The port closes again when {name} restarts: how it keeps its firewall rules is not known.
+          The port closes again when {name} restarts, because Swarmdeck does not know how to save its firewall
+          rules.
         </p>
       )}
       <div>
@@ -161,13 +162,13 @@ function Open({ remedy, port, name }: OpenProps) {
           </Button>
         </DisabledReason>
       </div>
-      {run.isError && <ErrorNotice error={errorData(run.error)} title="It was not started." />}
+      {run.isError && <ErrorNotice error={errorData(run.error)} title="Could not start the operation." />}
       <p className={typography.note}>Swarmdeck then tests the network again.</p>
       <p className={typography.note}>{remedy.note}</p>
     </>
   )
 }
 
-/** As one types it with a login that is not root; what is joined or redirected needs a shell of its own. */
+/** Commands with operators or redirects need their own shell to run entirely as root. */
 const withSudo = (command: string): string =>
   /&&|[>|;]/.test(command) ? `sudo sh -c "${command.replaceAll(/["$\\`]/g, '\\$&')}"` : `sudo ${command}`

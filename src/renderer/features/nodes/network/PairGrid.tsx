@@ -1,21 +1,21 @@
-// A matrix of pairs: rows from, columns to. One cell is in the tab order, the arrows go from cell to cell, Enter opens
-// one. From thirteen machines on the cells are small, and both heads stay in sight.
+// A matrix with sources as rows and targets as columns. It has one tab stop; arrow keys move between cells and
+// Enter opens one. With more than 12 nodes, the cells are compact and the headers are sticky.
 import { memo, useState, type KeyboardEvent, type MouseEvent } from 'react'
 import classes from './PairGrid.module.css'
 import typography from '../../../ui/typography.module.css'
 
-/** `waiting`: not tried, or not yet. */
+/** `waiting` means not tested. */
 export type CellState = 'open' | 'blocked' | 'busy' | 'waiting' | 'unknown'
 
 export interface PairCell {
   readonly from: string
   readonly to: string
   readonly state: CellState
-  /** One small square each, in the order of the legend. */
+  /** One square per port, in the order of the legend. */
   readonly squares: readonly CellState[]
-  /** Under the squares, as in `0.4 ms`. */
+  /** Shown below the squares, for example `0.4 ms`. */
   readonly text: string
-  /** The whole of it in words. */
+  /** Accessible description of the cell. */
   readonly label: string
 }
 
@@ -23,15 +23,14 @@ export interface PairGridProps {
   readonly label: string
   readonly ids: readonly string[]
   readonly names: ReadonlyMap<string, string>
-  /** Faint behind a column's name, as in `.11`. */
+  /** Muted text after a column's name, for example `.11`. */
   readonly notes?: ReadonlyMap<string, string>
-  /** By `pairKey`. */
+  /** Keyed by `from>to`. */
   readonly cells: ReadonlyMap<string, PairCell>
   readonly selected: string | null
   readonly onSelect: (pair: string) => void
 }
 
-/** More machines than this have small cells. */
 const mostWide = 12
 
 export function PairGrid({ label, ids, names, notes, cells, selected, onSelect }: PairGridProps) {
@@ -131,7 +130,7 @@ interface RowProps {
   readonly isSmall: boolean
 }
 
-/** What a cell shows, so that a row of a hundred is drawn again only when one of its cells looks otherwise. */
+/** Rows can have 100 cells, so they rerender only if a cell's appearance changes. */
 const looks = (cells: RowProps['cells']): string =>
   cells.map((each) => (each === null ? '' : `${each.state}${each.squares.join()}${each.text}`)).join('|')
 
@@ -190,14 +189,12 @@ const Row = memo(
     looks(a.cells) === looks(b.cells),
 )
 
-/** Filled where it is open; each other state has a shape of its own. */
+/** A filled square means open. Every other state has its own shape. */
 export function Square({ state }: { readonly state: CellState }) {
   return <span className={classes.square} data-state={state} aria-hidden="true" />
 }
 
-// Going over a matrix of pairs with the arrow keys. Pure.
-
-/** Rows down and columns right, by key. */
+/** Row and column offset for each key. */
 const arrows: Readonly<Record<string, readonly [number, number]>> = {
   ArrowLeft: [0, -1],
   ArrowRight: [0, 1],
@@ -205,7 +202,7 @@ const arrows: Readonly<Record<string, readonly [number, number]>> = {
   ArrowDown: [1, 0],
 }
 
-/** The next cell that way, over the diagonal; null at the edge. */
+/** Skips the diagonal. Returns null at the edge. */
 function neighbour(
   ids: readonly string[],
   pair: string,

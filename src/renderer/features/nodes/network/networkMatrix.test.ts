@@ -1,4 +1,3 @@
-// The result of a network test in one sentence, and what each cell of its matrix says.
 import { describe, expect, it } from 'vitest'
 import type { BrokenWay, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import { cellsOf, runInWords, shownNodes, verdictOf } from './networkMatrix.ts'
@@ -32,7 +31,7 @@ const testOf = (part: Partial<NetworkTest> = {}): NetworkTest => ({
 })
 
 describe('a network test', () => {
-  it('shows thirty of very many nodes, those with a broken way among them', () => {
+  it('shows 30 nodes of a large swarm, including those with broken routes', () => {
     const nodes = Array.from({ length: 500 }, (_, at) => ({ ...testOf().nodes[0]!, id: `n${at}` }))
     const test = testOf({ nodes, broken: [broken('n400', 'n300')] })
     expect(shownNodes(test).slice(-3)).toEqual(['n27', 'n300', 'n400'])
@@ -40,7 +39,7 @@ describe('a network test', () => {
     expect(cellsOf(test).get('n400>n300')?.state).toBe('blocked')
   })
 
-  it('says that all is well, or what is broken', () => {
+  it('summarizes open and broken directions', () => {
     expect(verdictOf(testOf()).lead).toBe('All 6 directions are open.')
     const one = verdictOf(testOf({ broken: [broken('a', 'b')] }))
     expect([one.lead, one.broken.length, one.rest]).toEqual([
@@ -53,7 +52,7 @@ describe('a network test', () => {
     expect(verdictOf(testOf({ ways: {} })).lead).toBe('No direction could be tested.')
   })
 
-  it('shows in each cell the ports that were tried, the latency, or that nothing was tested', () => {
+  it('shows the tested ports and latency in each cell, and marks untested cells', () => {
     const test = testOf({ broken: [broken('a', 'c')] })
     const out = test.nodes.map((node) => (node.id === 'b' ? { ...node, untested: 'no link' } : node))
     const cells = cellsOf(test)
@@ -65,7 +64,7 @@ describe('a network test', () => {
     })
   })
 
-  it('is remembered by what it found', () => {
+  it('is summarized for the history', () => {
     const run = { since: '', until: '', tests: 4, directions: 6 }
     expect(runInWords({ ...run, broken: [] })).toBe('All 6 directions open')
     const way = { from: 'node5', to: 'node3', label: '4789/udp' }

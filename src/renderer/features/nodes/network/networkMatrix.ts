@@ -1,4 +1,4 @@
-// The latest network test as rows and columns, and its result in one sentence. Pure.
+// Converts a network test into matrix cells and a one-sentence summary.
 import type { ReachPort } from '../../../../shared/model/machineCheck.ts'
 import {
   directionsOf,
@@ -25,7 +25,7 @@ export interface PortState {
   readonly state: CellState
 }
 
-/** By pair; those that were not tried are left out of a pair's ports. */
+/** Omits ports that were not tested. */
 export function portsBetween(test: NetworkTest, row: number, column: number): PortState[] {
   return ports.flatMap(({ port }) => {
     const state = wayState(test, port, row, column)
@@ -33,11 +33,10 @@ export function portsBetween(test: NetworkTest, row: number, column: number): Po
   })
 }
 
-/** Up to so many nodes, all are in the matrix; of more, so many. */
 const mostWhole = 100
 const mostOfMany = 30
 
-/** Ids of the nodes in the matrix, in their order: of very many, those with broken ways, then untested ones, then the first. */
+/** In large swarms, picks nodes with broken routes first, then untested nodes. Keeps the original order. */
 export function shownNodes({ nodes, broken }: NetworkTest): readonly string[] {
   const all = nodes.map(({ id }) => id)
   if (all.length <= mostWhole) return all
@@ -80,7 +79,7 @@ function stateOf(tried: readonly PortState[], isBroken: boolean, isOut: boolean)
 
 function textOf(state: CellState, shut: readonly BrokenWay[], latency: number | null): string {
   if (state === 'blocked')
-    return shut.length === 1 ? (shut[0]?.label.replace('/', ' ') ?? '') : `${shut.length} ports shut`
+    return shut.length === 1 ? (shut[0]?.label.replace('/', ' ') ?? '') : `${shut.length} ports blocked`
   if (state !== 'open') return 'not tested'
   if (latency === null) return 'open'
   return `${latency < 10 ? latency.toFixed(1) : Math.round(latency)} ms`
@@ -88,14 +87,14 @@ function textOf(state: CellState, shut: readonly BrokenWay[], latency: number | 
 
 export interface Verdict {
   readonly lead: string
-  /** The directions that are broken, the first ones. */
+  /** The first few broken directions. */
   readonly broken: readonly BrokenWay[]
   readonly rest: string
 }
 
 const mostNamed = 2
 
-/** As in `1 of 20 directions is broken: node5 to node3 loses all overlay traffic.` */
+/** For example `1 of 20 directions is broken: node5 to node3 loses all overlay traffic.` */
 export function verdictOf(test: NetworkTest): Verdict {
   const { tried, broken: count } = directionsOf(test)
   if (tried === 0) return { lead: 'No direction could be tested.', broken: [], rest: '' }
@@ -114,12 +113,12 @@ export function verdictOf(test: NetworkTest): Verdict {
   }
 }
 
-/** What several tests in a row found, as in `4789/udp from node5 to node3 dropped`. */
+/** Describes a history entry, for example `4789/udp from node5 to node3 dropped`. */
 export function runInWords({ broken, directions }: NetworkRun): string {
   const [first] = broken
   if (first === undefined)
     return directions === 0 ? 'No node could be tested' : `All ${formatCount(directions)} directions open`
   if (broken.length === 1) return `${first.label} from ${first.from} to ${first.to} dropped`
   const into = [...new Set(broken.map(({ to }) => to))]
-  return `${formatCount(broken.length)} ways dropped, to ${formatList(into.slice(0, 3))}${into.length > 3 ? ' and others' : ''}`
+  return `${formatCount(broken.length)} routes blocked to ${formatList(into.slice(0, 3))}${into.length > 3 ? ' and others' : ''}`
 }

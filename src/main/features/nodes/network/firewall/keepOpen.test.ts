@@ -1,4 +1,3 @@
-// Opened ports that close again when their machine restarts, and what keeps them open there.
 import { describe, expect, it } from 'vitest'
 import { keepOpen } from './keepOpen.ts'
 import { openPort, type Opening } from './openPort.ts'
@@ -10,8 +9,8 @@ const byIptables = openedBy({ tool: 'iptables', table: 'filter', chain: 'INPUT' 
 const byNft = openedBy({ tool: 'nft', family: 'inet', table: 'filter', chain: 'input' })
 const system = (id: string, ...like: string[]) => ({ id, version: '', name: '', like })
 
-describe('a port that was opened', () => {
-  it('stays open by itself where the firewall keeps its rules', () => {
+describe('persisting an opened port', () => {
+  it('needs no commands with ufw or firewalld', () => {
     expect(keepOpen(openedBy({ tool: 'ufw' }), system('ubuntu', 'debian'))).toBeNull()
     const firewalld = openedBy({ tool: 'firewalld', zone: 'public', denies: false })
     expect(keepOpen(firewalld, system('fedora'))).toBeNull()
@@ -28,11 +27,11 @@ describe('a port that was opened', () => {
     ],
     ['alpine', 'rc-service iptables save && rc-update add iptables'],
     ['arch', 'iptables-save -f /etc/iptables/iptables.rules && systemctl enable iptables'],
-  ])('by iptables is kept the way of %s', (id, command) => {
+  ])('saves iptables rules on %s', (id, command) => {
     expect(keepOpen(byIptables, system(id))).toEqual([command])
   })
 
-  it('by nft is added to the file that is loaded at the start, which must still load by itself', () => {
+  it('appends nft rules to the boot file after checking that it still loads', () => {
     expect(keepOpen(byNft, system('debian'))).toEqual([
       'cp -p /etc/nftables.conf /etc/nftables.conf.new',
       "echo 'insert rule inet filter input ip saddr 10.0.0.2 tcp dport 2377 accept' >>/etc/nftables.conf.new",
@@ -40,7 +39,7 @@ describe('a port that was opened', () => {
     ])
   })
 
-  it('closes again in a way that is not known here on other systems, and for rules of the old iptables', () => {
+  it('is unsupported on other systems and for iptables-legacy', () => {
     expect(keepOpen(byIptables, system('opensuse-leap', 'suse'))).toEqual([])
     const legacy = openedBy({ tool: 'iptables-legacy', table: 'filter', chain: 'INPUT' })
     expect(keepOpen(legacy, system('debian'))).toEqual([])

@@ -1,10 +1,10 @@
-// What keeps an opened port open when its machine restarts, by where its distribution keeps such rules. Pure.
+// Builds distribution-specific commands that keep an opened port open after a reboot.
 import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
 import { familyOf, type Family } from '../../../../core/hosts/osFamily.ts'
 
 /**
- * What saves the rules of iptables, or of ip6tables, and loads them again before Docker starts. All of them are saved: of its own
- * Docker makes new ones then. From the handbooks of the distributions.
+ * Commands that save the iptables or ip6tables rules and restore them before Docker starts, taken from each
+ * distribution's manual. Docker's rules are saved too, but Docker recreates them at startup.
  */
 const savedBy: Partial<Record<Family, (tool: string) => string>> = {
   debian: () =>
@@ -16,12 +16,12 @@ const savedBy: Partial<Record<Family, (tool: string) => string>> = {
   arch: (tool) => `${tool}-save -f /etc/iptables/${tool}.rules && systemctl enable ${tool}`,
 }
 
-/** From Red Hat 9 on another package has this name as well. */
+/** Since RHEL 9, another package provides the name `iptables-services`. */
 function ofSysconfig(tool: string): string {
   return `yum install -y iptables-services && ${tool}-save >/etc/sysconfig/${tool} && systemctl enable ${tool}`
 }
 
-/** The file that nftables loads when the machine starts, and what has it loaded. */
+/** The file that nftables loads at boot, and the command that enables loading it. */
 const nftFiles: Partial<Record<Family, readonly [file: string, enable: string]>> = {
   debian: ['/etc/nftables.conf', 'systemctl enable nftables'],
   fedora: ['/etc/sysconfig/nftables.conf', 'systemctl enable nftables'],
@@ -31,8 +31,8 @@ const nftFiles: Partial<Record<Family, readonly [file: string, enable: string]>>
 }
 
 /**
- * @param commands that opened it, as `openPort` gives them
- * @returns for a root shell, a line each; empty where it is not known for that system, null where what was opened stays open
+ * @param commands the commands that opened the port
+ * @returns commands for a root shell. Empty if the system is unsupported, null if the rules already persist.
  */
 export function keepOpen(commands: readonly string[], os: MachineFacts['os']): string[] | null {
   const tools = [...new Set(commands.map((command) => command.split(' ')[0] ?? ''))]
@@ -41,7 +41,7 @@ export function keepOpen(commands: readonly string[], os: MachineFacts['os']): s
   const family = familyOf(os)
   const kept = passing.map((tool): readonly string[] => {
     if (tool === 'nft') return keptByNft(commands, family)
-    // What is saved is what the usual tool sees: the rules of its forerunner are not among that.
+    // The save commands use the default iptables, which does not see legacy rules.
     const save = tool.endsWith('-legacy') ? undefined : savedBy[family]
     return save === undefined ? [] : [save(tool)]
   })
@@ -49,8 +49,8 @@ export function keepOpen(commands: readonly string[], os: MachineFacts['os']): s
 }
 
 /**
- * Adds the rules to the file, and only where the file alone makes the chains they belong to: one that does not load would leave
- * the machine without any rules. `nft list ruleset` would not do, for it writes Docker's rules so that they cannot be read again.
+ * Appends the rules only if the file itself defines their chains, because a file that fails to load would leave
+ * the node without a firewall. `nft list ruleset` is no option: it prints Docker's rules in a form it cannot load.
  */
 function keptByNft(commands: readonly string[], family: Family): readonly string[] {
   const found = nftFiles[family]

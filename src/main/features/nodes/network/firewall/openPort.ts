@@ -1,19 +1,18 @@
-// The commands that let swarm's packets through a firewall: for the other machines only, in the words of its own tool.
+// Builds the commands that open a Swarm port to the other nodes only, for each supported firewall tool.
 import type { Place } from './readRules.ts'
 
-/** One port to open, as the machine with the firewall sees it. */
+/** A port to open, from the point of view of the node with the firewall. */
 export interface Opening {
   readonly proto: 'tcp' | 'udp'
   readonly port: number
-  /** Addresses or networks of the machines at the other end. */
+  /** Addresses or subnets of the other nodes. */
   readonly peers: readonly string[]
   readonly direction: 'in' | 'out'
 }
 
 export interface Opened {
-  /** For a root shell. */
+  /** Must be run as root. */
   readonly commands: readonly string[]
-  /** What takes it back. */
   readonly undo: readonly string[]
 }
 

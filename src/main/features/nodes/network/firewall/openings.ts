@@ -1,15 +1,14 @@
-// What opens the ways that packet filters shut: one remedy for each machine, direction and port, for all who are kept out there. Pure.
+// Builds fixes for blocked routes: one per node, direction and port, covering all blocked peers.
 import type { Remedy } from '../../../../../shared/model/machineCheck.ts'
 import { keepOpen } from './keepOpen.ts'
 import { openPort } from './openPort.ts'
 import type { Rules } from './readRules.ts'
 import type { Drop } from './whatDrops.ts'
 
-/** A way that a rule shuts. */
 export interface Shut {
-  /** The machine with the rule, */
+  /** The node that has the blocking rule. */
   readonly at: { readonly id: string; readonly name: string; readonly address: string }
-  /** and the address at the other end. */
+  /** The address of the other node. */
   readonly peer: string
   readonly direction: 'in' | 'out'
   readonly proto: 'tcp' | 'udp'
@@ -18,10 +17,10 @@ export interface Shut {
   readonly rules: Pick<Rules, 'os' | 'bits'>
 }
 
-/** More peers than this in the machine's own network are let in as that network. */
+/** With more peers than this, all in the node's subnet, the port is opened to the whole subnet. */
 const fewPeers = 4
 
-/** For each of them: what opens its port, then, where the machine shuts several, what opens them all. */
+/** Each route gets a fix for its port, plus a combined fix if the node blocks several ports. */
 export function openings(shut: readonly Shut[]): Map<Shut, Remedy[]> {
   const found = new Map<Shut, Remedy[]>()
   for (const here of Map.groupBy(shut, ({ at, direction }) => `${direction} ${at.id}`).values()) {
@@ -52,7 +51,7 @@ export function openings(shut: readonly Shut[]): Map<Shut, Remedy[]> {
 
 const idOf = ({ at, direction }: Shut, label: string): string => `open:${at.id}:${direction}:${label}`
 
-/** @param groups all who are kept out, by port */
+/** @param groups the blocked routes, grouped by port */
 function remedyOf(shut: Shut, label: string, groups: readonly (readonly Shut[])[]): Remedy {
   const { at, direction, rules } = shut
   const opened = groups.flatMap((own) => {
@@ -68,9 +67,9 @@ function remedyOf(shut: Shut, label: string, groups: readonly (readonly Shut[])[
   return {
     id: idOf(shut, label),
     machineId: at.id,
-    label: direction === 'in' ? `Open ${label} on ${at.name}` : `Let ${at.name} send to ${label}`,
+    label: direction === 'in' ? `Open ${label} on ${at.name}` : `Allow outgoing ${label} on ${at.name}`,
     commands,
-    note: `${direction === 'in' ? 'Opens it to' : 'Lets it out to'} ${peers.join(', ')} only. Undo: ${opened.flatMap((each) => each.undo).join('; ')}`,
+    note: `${direction === 'in' ? 'Opens it to' : 'Allows outgoing traffic to'} ${peers.join(', ')} only. Undo: ${opened.flatMap((each) => each.undo).join('; ')}`,
     runnable: true,
     ...(keep === null ? {} : { keep }),
   }

@@ -1,12 +1,12 @@
-// The rules on a machine that drop packets, each with how many it has dropped. Read before and after a test, the one that drops the
-// test's packets is the one whose count has grown: nothing of how a packet filter works is played here.
+// Reads a node's drop rules with their packet counters. Comparing the counters before and after a test shows
+// which rule dropped its packets, so the firewall's logic does not have to be simulated.
 import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 
-/** Where a port is opened, and by which tool. */
+/** The tool that manages a rule, and the chain or zone that contains it. */
 export type Place =
   | { readonly tool: 'ufw' }
-  /** `denies`: rules of its own, which win over one that accepts unless that one comes first. */
+  /** Deny rules take precedence over an accept rule, unless the accept rule has a higher priority. */
   | { readonly tool: 'firewalld'; readonly zone: string; readonly denies: boolean }
   | { readonly tool: 'nft'; readonly family: string; readonly table: string; readonly chain: string }
   | { readonly tool: IptablesTool; readonly table: string; readonly chain: string }
@@ -14,23 +14,23 @@ export type IptablesTool = (typeof iptablesTools)[number]
 const iptablesTools = ['iptables', 'ip6tables', 'iptables-legacy', 'ip6tables-legacy'] as const
 
 export interface DropRule {
-  /** As the packet filter prints it, without its counts. */
+  /** In the firewall's own syntax, without counters. */
   readonly rule: string
   readonly place: Place
-  /** Null where it does not count. */
+  /** Null if the rule has no counter. */
   readonly packets: number | null
 }
 
 export interface Rules {
   readonly os: MachineFacts['os']
-  /** Of the network that the machine's address is in, as the 24 of 10.0.0.5/24; null where it is not known. */
+  /** The 24 in the node's address 10.0.0.5/24. Null if unknown. */
   readonly bits: number | null
-  /** The tool that keeps the rules, where one is in use. */
+  /** The tool that manages the rules, if one is active. */
   readonly keeper: Extract<Place, { tool: 'ufw' | 'firewalld' }> | null
   readonly drops: readonly DropRule[]
 }
 
-/** Only reads. Each tool's answer follows a line that names it. */
+/** Read-only. Each tool's output follows a header line with its name. */
 const script = (address: string): string => String.raw`
 LC_ALL=C; export LC_ALL
 exec 2>/dev/null
@@ -53,7 +53,7 @@ part nft; if has nft; then nft -a list ruleset; fi
 part end
 `
 
-/** Null where the login cannot become root there, or the machine does not answer. @throws only the signal's reason */
+/** Returns null without root access or if the node does not respond. @throws only the signal's reason */
 export async function readRules(host: Host, address: string, signal: AbortSignal): Promise<Rules | null> {
   try {
     const shell = await host.shell(signal)
@@ -65,7 +65,7 @@ export async function readRules(host: Host, address: string, signal: AbortSignal
   }
 }
 
-/** @param said what the script printed; null where it was cut off */
+/** Returns null if the script's output is incomplete. */
 export function parseRules(said: string): Rules | null {
   const parts = new Map(
     said.split(/^=== /m).map((part) => {
@@ -89,7 +89,7 @@ export function parseRules(said: string): Rules | null {
         : { tool: 'firewalld', zone, denies: rich.some((rule) => /\b(drop|reject)\b/.test(rule)) },
     drops: [
       ...iptablesTools.flatMap((tool) => iptablesDrops(of(tool), tool)),
-      // iptables has told of its own tables already.
+      // Skip the tables that iptables has already listed.
       ...nftDrops(of('nft')).filter(
         ({ place }) =>
           !(

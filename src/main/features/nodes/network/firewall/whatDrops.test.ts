@@ -1,4 +1,3 @@
-// The rule that dropped a test's packets, as each packet filter shows it, and the commands that open the port there.
 import { describe, expect, it } from 'vitest'
 import { networkOf } from './openings.ts'
 import { openPort } from './openPort.ts'
@@ -8,11 +7,11 @@ import { whatDrops, type Dropped } from './whatDrops.ts'
 const read = (parts: Readonly<Record<string, string>>): Rules => {
   const text = Object.entries(parts).map(([name, said]) => `\n=== ${name}\n${said}`)
   const rules = parseRules(`${text.join('\n')}\n=== end\n`)
-  if (rules === null) throw new Error('not understood')
+  if (rules === null) throw new Error('could not parse the rules')
   return rules
 }
 const lost: Dropped = { port: 4789, peer: '10.0.0.15', count: 50, direction: 'in' }
-/** @param of what the machine says, with so many packets dropped */
+/** @param getOutput returns the script's output for a given drop count */
 const found = (of: (packets: number) => Readonly<Record<string, string>>, dropped = lost) =>
   whatDrops(read(of(7)), read(of(57)), dropped)
 
@@ -23,8 +22,8 @@ const nft = (...lines: string[]): Record<string, string> => ({
   nft: ['table inet filter { # handle 3', '  chain input { # handle 1', ...lines, '  }', '}'].join('\n'),
 })
 
-describe('packets that did not arrive', () => {
-  it('are found at the rule of iptables whose count has grown, or at the policy', () => {
+describe('findDropRule', () => {
+  it('finds the iptables rule or policy whose counter increased', () => {
     const rule = '-A INPUT -s 10.0.0.15/32 -p udp -m udp --dport 4789 -j DROP'
     const other = '[9999:1] -A INPUT -p tcp -m tcp --dport 25 -j DROP'
     expect(found((packets) => iptables(other, `[${packets}:99] ${rule}`))).toEqual({
@@ -37,7 +36,7 @@ describe('packets that did not arrive', () => {
     expect(found(() => iptables(`[7:1] ${rule}`))).toBeNull()
   })
 
-  it('are found in nftables by count, else by the port that a rule names, else by the policy', () => {
+  it('finds nftables rules by counter, then by port, then by policy', () => {
     const counted = (packets: number) =>
       nft(`ip saddr 10.0.0.15 udp dport { 4789, 7946 } counter packets ${packets} bytes 99 drop # handle 27`)
     expect(found(counted)).toEqual({
@@ -52,7 +51,7 @@ describe('packets that did not arrive', () => {
     expect(found(() => nft(policy), { ...lost, direction: 'out' })).toBeNull()
   })
 
-  it('are left to ufw and firewalld where these keep the rules', () => {
+  it('attributes rules to ufw or firewalld if they manage them', () => {
     const ufw = (packets: number) => ({
       ufw: 'Status: active',
       iptables: `*filter\n:INPUT DROP [${packets}:99]\nCOMMIT`,
@@ -70,7 +69,7 @@ describe('packets that did not arrive', () => {
   })
 })
 
-describe('a port is opened to the other nodes', () => {
+describe('opening a port to the other nodes', () => {
   const opening = { proto: 'udp', port: 4789, peers: ['10.0.0.15'], direction: 'in' } as const
   it.each([
     [{ tool: 'ufw' } as const, 'ufw prepend allow proto udp from 10.0.0.15 to any port 4789'],
@@ -86,10 +85,10 @@ describe('a port is opened to the other nodes', () => {
       { tool: 'iptables', table: 'raw', chain: 'PREROUTING' } as const,
       'iptables -t raw -I PREROUTING 1 -p udp --dport 4789 -s 10.0.0.15 -j ACCEPT',
     ],
-  ])('by $tool', (place, command) => {
+  ])('builds the command for $tool', (place, command) => {
     expect(openPort(place, opening).commands[0]).toContain(command)
   })
-  it('or to their network', () => {
+  it('computes their subnet', () => {
     expect(networkOf('192.168.77.201', 20)).toBe('192.168.64.0/20')
   })
 })

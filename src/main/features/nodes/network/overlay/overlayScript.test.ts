@@ -1,4 +1,4 @@
-// What a container finds out about another one, with a stand-in for nc: the script itself is run.
+// Runs the real script with a fake nc.
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +12,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-/** @param lost how many of the long answers do not arrive */
+/** @param lost number of large responses to drop */
 function fetched(lost: number): string | undefined {
   const nc = [
     '#!/bin/sh',
@@ -28,7 +28,7 @@ function fetched(lost: number): string | undefined {
   return readFetched(output)[0]?.result
 }
 
-it('a network that loses long packets is told from one that opened while it was tried', () => {
+it('distinguishes a network that drops large packets from one that came up during the test', () => {
   expect(fetched(0)).toBe('whole')
   rmSync(join(folder, 'asked'))
   expect(fetched(2)).toBe('whole')

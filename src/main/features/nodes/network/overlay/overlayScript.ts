@@ -1,11 +1,11 @@
-// What runs in the containers of the overlay's test: a page to fetch in each, and fetching those of the others. Pure.
+// Scripts for the overlay test. Each container serves a page and fetches the pages of the others.
 import { z } from 'zod'
 
 export const port = 8080
-/** More than a packet of any usual network holds: a wrong MTU loses this, and only this. */
+/** Larger than a typical packet, so that a wrong MTU breaks the large page but not the small one. */
 const largeBytes = 8192
 
-/** Serves a large page and a small one; nothing more than a shell and httpd, as busybox has them. */
+/** Serves a large and a small page. Needs only the shell and httpd from BusyBox. */
 export const serveScript = [
   'mkdir -p /tmp/w',
   'i=0; while [ $i -lt 128 ]; do echo "swarmdeck-overlay-0123456789012345678901234567890123456789012345"; i=$((i+1)); done > /tmp/w/index.html',
@@ -13,16 +13,15 @@ export const serveScript = [
   `exec httpd -f -p ${port} -h /tmp/w`,
 ].join('\n')
 
-/** What one container found out about another. */
 export interface Fetched {
   readonly address: string
-  /** `small`: only a short answer came through. */
+  /** `small`: only the small page arrived. */
   readonly result: 'whole' | 'small' | 'nothing'
 }
 
 /**
- * Fetches from all addresses at once and prints a line for each. The overlay learns of a new container a moment after it
- * started, so it tries again for `tries` rounds. With nc, for wget is not everywhere what it should be.
+ * Fetches from all addresses in parallel and prints a line for each. Retries because the overlay takes a moment
+ * to learn about new containers. Uses nc because wget is unreliable in some images.
  */
 export function fetchScript(addresses: readonly string[], tries: number): string {
   return [
@@ -35,7 +34,7 @@ export function fetchScript(addresses: readonly string[], tries: number): string
     '    sleep 0.3 2>/dev/null || sleep 1',
     '    n=$((n+1))',
     '  done',
-    // The way may have opened only now: the long answer is asked for once more before the network is blamed for its loss.
+    // The route may have just come up, so fetch the large page once more before blaming the MTU.
     '  if [ $r = nothing ] && [ "$(get "$1" small.html)" -gt 0 ]; then r=small; large "$1" && r=whole; fi',
     '  echo "overlay $1 $r"',
     '}',
@@ -46,7 +45,7 @@ export function fetchScript(addresses: readonly string[], tries: number): string
 
 const line = z.tuple([z.literal('overlay'), z.string(), z.enum(['whole', 'small', 'nothing'])])
 
-/** Reads what `fetchScript` printed; an address without a line was not tried to its end. */
+/** Parses the output of `fetchScript`. Addresses whose test did not finish are missing. */
 export function readFetched(output: string): Fetched[] {
   return output.split(/\r?\n/).flatMap((each) => {
     const parsed = line.safeParse(each.trim().split(' '))

@@ -1,4 +1,4 @@
-// The whole proof that nodes reach each other: a container on each, in an overlay network of their own, fetches from all others.
+// End-to-end network test: a container on each node fetches from all the others over a temporary overlay.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { OverlayTest } from '../../../../../shared/model/networkTest.ts'
 import type { StepTools } from '../../../../core/actions/accepted.ts'
@@ -9,10 +9,10 @@ import { whileSpeaking } from '../../../../core/actions/whileSpeaking.ts'
 import type { NodeTools } from '../../tools.ts'
 import { isTooLong, tryOverlay, verdictOf, works, type TriedOverlay } from './tryOverlay.ts'
 
-/** By this it is found again where it was cut off. */
+/** Label value that identifies the leftovers of an interrupted test. */
 const testId = 'network-test'
 
-/** Where a global service has a task. */
+/** The nodes on which a global service runs, by id. */
 const placesOf = ({ nodes }: ReturnType<StepTools['state']>): Map<string, string> =>
   new Map(
     [...nodes.values()]
@@ -25,14 +25,15 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
     const count = placesOf(await tools.picture(signal)).size
     return {
       title: 'Test the overlay network?',
-      intro: 'This proves more than the network test: whole answers from container to container.',
+      intro:
+        'An overlay network connects containers across nodes. Unlike the port test, this sends real requests between containers.',
       consequences: [
         consequence(
           'busy',
           `${count} containers start, one on each active node.`,
           'They fetch a page from each other.',
         ),
-        consequence('ok', 'Service and network are removed at the end.'),
+        consequence('ok', 'The test service and network are removed afterward.'),
       ],
       confirm: 'Test overlay',
       destructive: false,
@@ -43,11 +44,11 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
   run: async ({ kind, image }, { tools, signal }) => {
     const picture = await tools.picture(signal)
     if (placesOf(picture).size < 2)
-      throw new AppError('input.invalid', 'Fewer than two nodes take tasks: there is no way to test.')
+      throw new AppError('input.invalid', 'The overlay test needs at least two active nodes.')
     let result: OverlayTest | null = null
     const steps: Step[] = [
       {
-        title: 'Try it from container to container',
+        title: 'Send requests between containers',
         async *take(around, stop): AsyncGenerator<Glimpse, Outcome> {
           const engine = await around.engine(stop)
           const names = placesOf(around.state())
@@ -76,7 +77,7 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
     ]
     const closing = {
       done: () => `All ${result?.ways ?? 0} directions of the overlay work`,
-      standing: () => 'The overlay test has ended',
+      standing: () => 'The overlay test has stopped',
     }
     return {
       target: { kind: 'cluster', id: null, name: tools.connection.name },
@@ -97,7 +98,7 @@ const resultOf = ({ pairs }: TriedOverlay, names: ReadonlyMap<string, string>): 
       from: names.get(pair.from) ?? pair.from,
       to: names.get(pair.to) ?? pair.to,
       reason: isTooLong(pair)
-        ? 'Short answers arrive, long ones do not: lower the MTU of the network.'
-        : 'No answer arrived.',
+        ? 'Small responses arrive, but large ones do not. Lower the network’s MTU.'
+        : 'No response arrived.',
     })),
 })

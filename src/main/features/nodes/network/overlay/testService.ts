@@ -1,4 +1,4 @@
-// The network and the global service that try the overlay; made, watched and removed again.
+// Creates, watches and removes the network and global service that the overlay test uses.
 import { z } from 'zod'
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
@@ -8,13 +8,13 @@ import { list, listOf, parseRecord, text } from '../../../../core/docker/fields.
 import { serveScript } from './overlayScript.ts'
 import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
 
-/** By this the test is found again where its run was cut off. */
+/** Identifies the leftovers of an interrupted test. */
 export const verifyLabel = 'swarmdeck.verify'
 
 export interface TestTask {
   readonly nodeId: string
   readonly containerId: string
-  /** Its address in the test's network. */
+  /** The task's address in the test network. */
   readonly address: string
 }
 
@@ -40,14 +40,14 @@ export interface TestService {
   readonly networkId: string
 }
 
-/** POST /networks/create, POST /services/create. DNS round robin, so that it needs no IPVS. */
+/** Uses DNS round robin, so that the test does not depend on IPVS. */
 export async function createTest(
   engine: Engine,
   what: {
     readonly name: string
     readonly image: string
     readonly setupId: string
-    /** Of the network. */
+    /** Driver options for the network. */
     readonly options: Readonly<Record<string, string>>
   },
   signal: AbortSignal,
@@ -80,7 +80,7 @@ export async function createTest(
           ContainerSpec: {
             Image: image,
             Command: ['sh', '-c', serveScript],
-            // httpd as the first process does not heed the signal to end: why wait.
+            // As PID 1, httpd ignores the stop signal, so a grace period would only waste time.
             StopGracePeriod: 1_000_000,
             DNSConfig: {},
           },
@@ -98,8 +98,8 @@ export async function createTest(
 }
 
 /**
- * The test's running tasks, one for each of these nodes. GET /tasks, a few times a second.
- * Errors: `image.unresolved` where a node cannot get the image, `engine.failed` where it does not start, `timeout`.
+ * Polls until a test task is running on each of the nodes.
+ * Errors: `image.unresolved` if a node cannot pull the image, `engine.failed` if a task fails to start, `timeout`.
  */
 export async function runningTasks(
   engine: Engine,
@@ -109,9 +109,9 @@ export async function runningTasks(
   options: {
     readonly withinMs: number
     readonly onCount: (running: number) => void
-    /** Throws where one of the nodes is lost: no task will ever start there. */
+    /** Throws if a node has gone down, because its task would never start. */
     readonly stillThere: () => Promise<void>
-    /** What the node itself says of the image; null where it cannot be asked, or has it. */
+    /** Returns the node's own pull error, or null if the node is unreachable or can pull the image. */
     readonly whyNoImage: (nodeId: string) => Promise<string | null>
   },
   signal: AbortSignal,
@@ -144,9 +144,9 @@ export async function runningTasks(
       const names = waiting.map(([, name]) => name).join(', ')
       return new AppError(
         'timeout',
-        `The test’s container did not start on ${names} within ${options.withinMs / 1000} s.`,
+        `The test container did not start on ${names} within ${options.withinMs / 1000} s.`,
         {
-          hint: `Look there whether ${image} can be pulled; or turn the test of the network off under Advanced.`,
+          hint: `Check that the nodes can pull ${image}, or turn off the network test under Advanced.`,
         },
       )
     },
@@ -156,7 +156,7 @@ export async function runningTasks(
 
 async function readTasks(engine: Engine, serviceId: string, signal: AbortSignal): Promise<TaskRecord[]> {
   const filters = JSON.stringify({ service: [serviceId] })
-  const about = 'the tasks of the overlay’s test'
+  const about = 'the tasks of the overlay test'
   const answer = await engineRequest(
     engine,
     { method: 'GET', path: '/tasks', query: { filters }, about },
@@ -174,7 +174,7 @@ function taskOn(tasks: readonly TaskRecord[], nodeId: string, networkId: string)
   return { nodeId, containerId, address }
 }
 
-/** The reason of the last failure once it was tried three times. */
+/** Returns the last error once at least two tasks have failed and none is running. */
 function givenUp(tasks: readonly TaskRecord[]): string | null {
   const failed = tasks.filter(({ Status }) => Status.State === 'rejected' || Status.State === 'failed')
   if (failed.length < 2 || tasks.some(({ Status }) => Status.State === 'running')) return null
@@ -187,21 +187,21 @@ const isMissingImage = (words: string): boolean =>
 function notRunning(name: string, image: string, why: string | null, words: string): AppError {
   if (isMissingImage(words)) {
     return new AppError('image.unresolved', `${name} cannot pull the image ${image}: ${why ?? words}.`, {
-      hint: 'Fix that on the node, or name another image with sh, nc and httpd under Advanced, then run again.',
+      hint: 'Fix this on the node, or choose another image with sh, nc and httpd under Advanced. Then try again.',
     })
   }
-  return new AppError('engine.failed', `The test’s container does not run on ${name}: ${words}.`)
+  return new AppError('engine.failed', `The test container failed to start on ${name}: ${words}.`)
 }
 
 /**
- * Removes every test of this set-up, of a run that was cut off as well. A network goes only after its last container:
- * it is tried again for a few seconds.
+ * Removes all test services and networks of this setup, including those of interrupted runs. Removing a network
+ * fails until its last container is gone, so it is retried for a few seconds.
  */
 export async function removeTests(engine: Engine, setupId: string, signal: AbortSignal): Promise<void> {
   const filters = JSON.stringify({ label: [`${verifyLabel}=${setupId}`] })
   const services = await engineRequest(
     engine,
-    { method: 'GET', path: '/services', query: { filters }, about: 'the overlay’s test' },
+    { method: 'GET', path: '/services', query: { filters }, about: 'the overlay test' },
     signal,
   )
   await Promise.all(
@@ -214,7 +214,7 @@ export async function removeTests(engine: Engine, setupId: string, signal: Abort
   )
   const networks = await engineRequest(
     engine,
-    { method: 'GET', path: '/networks', query: { filters }, about: 'the overlay’s test' },
+    { method: 'GET', path: '/networks', query: { filters }, about: 'the overlay test' },
     signal,
   )
   await Promise.all(

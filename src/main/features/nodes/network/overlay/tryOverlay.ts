@@ -1,5 +1,5 @@
-// Who reaches whom over the overlay: a container on each node, in a network of their own, fetches from all others. A way that does
-// not work is tried until the engines had time enough to find each other.
+// Starts a container on each node in a temporary overlay network and has it fetch from all the others. Failed
+// routes are retried until the Docker daemons have had time to discover each other.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { execIn } from '../../../../core/docker/execIn.ts'
@@ -8,57 +8,57 @@ import { fetchScript, readFetched, type Fetched } from './overlayScript.ts'
 import { createTest, removeTests, runningTasks, type TestTask } from './testService.ts'
 import { whyNoImage } from './whyNoImage.ts'
 
-/** Tries of a round, about half a second each. */
+/** Each attempt takes about half a second. */
 const tries = 12
 const betweenMs = 1000
-/** Images are pulled within. */
+/** Includes pulling the image. */
 const startingMs = 120_000
 const removeMs = 20_000
 
 export interface OverlayPlan {
-  /** Of a manager. */
+  /** Must be a manager. */
   readonly engine: Engine
   /** Names of the nodes that take part, by id. */
   readonly names: ReadonlyMap<string, string>
   readonly image: string
-  /** What service and network are called, and by which they are found again where this is cut off. */
+  /** Name of the service and network. `id` labels them, so that they can be removed after an interruption. */
   readonly name: string
   readonly id: string
-  /** Of the network. */
+  /** Driver options for the network. */
   readonly options: Readonly<Record<string, string>>
   readonly engineAt: (nodeId: string) => Promise<Engine>
-  /** Whether the ways that begin there are done without, where the node cannot be asked. */
+  /** Whether to skip the routes from this node if Swarmdeck cannot connect to it. */
   readonly mayBeSilent: (nodeId: string) => boolean
-  /** For a way that does not work; milliseconds. */
+  /** How long to retry a failing route. */
   readonly patienceMs: number
   readonly say: (text: string) => void
-  /** Asked now and then while containers start; throws where there is no more use in waiting. @returns what to say of it */
+  /** Called periodically while containers start. Throws to stop waiting. @returns a suffix for the progress text */
   readonly stillThere?: () => Promise<string>
 }
 
-/** What a container on one node gets from one on another, by their ids; `untried` where that could not be asked to its end. */
+/** The result between two nodes, given by id. `untried` means that the fetch did not finish. */
 export interface OverlayPair {
   readonly from: string
   readonly to: string
   readonly result: Fetched['result'] | 'untried'
 }
 
-/** `silent`: names of nodes that could not be asked. */
+/** `skippedNodes` holds the names of the nodes that Swarmdeck could not connect to. */
 export interface TriedOverlay {
   readonly pairs: readonly OverlayPair[]
   readonly silent: readonly string[]
 }
 
-/** From the first container to the removal of all. Errors: `image.unresolved`, `engine.failed`, `timeout`. */
+/** Runs the whole test, including cleanup. Errors: `image.unresolved`, `engine.failed`, `timeout`. */
 export async function tryOverlay(plan: OverlayPlan, signal: AbortSignal): Promise<TriedOverlay> {
   const { engine, id, say } = plan
   await removeTests(engine, id, signal)
   const tried = await fetchAll(plan, signal).catch(async (error: unknown) => {
-    // Why it failed matters more than that its remains could not be removed, too: they are found again by their label.
+    // A cleanup failure must not hide the original error. The next run finds the leftovers by their label.
     await removeTests(engine, id, AbortSignal.timeout(removeMs)).catch(() => {})
     throw error
   })
-  say('Removing the test')
+  say('Removing the test containers')
   await removeTests(engine, id, signal)
   return tried
 }
@@ -75,7 +75,7 @@ async function fetchAll(plan: OverlayPlan, signal: AbortSignal): Promise<TriedOv
     image,
     {
       withinMs: startingMs,
-      onCount: (running) => say(`${running} of ${names.size} containers run${remark}`),
+      onCount: (running) => say(`${running} of ${names.size} containers running${remark}`),
       stillThere: async () => {
         remark = (await plan.stillThere?.()) ?? ''
       },
@@ -86,13 +86,13 @@ async function fetchAll(plan: OverlayPlan, signal: AbortSignal): Promise<TriedOv
     },
     signal,
   )
-  say('Every container fetches from every other one')
+  say('Sending requests between all containers')
   const found = await Promise.all(tasks.map((task) => waysFrom(plan, task, tasks, signal)))
   const silent = tasks.flatMap(({ nodeId }, at) => (found[at] === null ? [names.get(nodeId) ?? nodeId] : []))
   return { pairs: found.flatMap((pairs) => pairs ?? []), silent }
 }
 
-/** Ends early where only long answers are missing, which no waiting mends. Null: the node cannot be asked. */
+/** Does not retry MTU problems, which waiting cannot fix. Returns null if the node was skipped. */
 async function waysFrom(
   { names, engineAt, mayBeSilent, patienceMs, say }: OverlayPlan,
   own: TestTask,
@@ -125,7 +125,7 @@ async function waysFrom(
     isDone: (missing) => missing === null || missing.length === 0,
     onWait: () =>
       say(
-        `${nameOf(own)} does not reach ${unheard().map(nameOf).join(', ')} yet; engines look for each other once a minute`,
+        `${nameOf(own)} cannot reach ${unheard().map(nameOf).join(', ')} yet; Docker retries peer discovery once a minute`,
       ),
     intervalMs: betweenMs,
     timeoutMs: patienceMs,
@@ -141,12 +141,12 @@ async function waysFrom(
 
 export const works = ({ result }: OverlayPair): boolean => result === 'whole'
 
-/** Only long answers are missing there: waiting does not help, nor does starting an engine again. */
+/** Only large responses are lost. Neither waiting nor restarting Docker helps. */
 export const isTooLong = ({ result }: OverlayPair): boolean => result === 'small'
 
 /**
- * How it went, in one sentence; throws `engine.failed` where a way does not work.
- * @param advice what is to be done first, a clause each
+ * Returns a one-sentence summary, or throws `engine.failed` if any route is broken.
+ * @param advice sentences to put at the start of the hint, without final periods
  */
 export function verdictOf(
   { pairs, silent }: TriedOverlay,
@@ -156,19 +156,21 @@ export function verdictOf(
   const bad = pairs.filter((pair) => !works(pair))
   if (bad.length === 0) {
     const unasked =
-      silent.length === 0 ? '' : `. There is no link to ${silent.join(', ')}, to try it from there as well`
-    return `${pairs.length} of ${pairs.length} ways over the overlay work${unasked}`
+      silent.length === 0
+        ? ''
+        : `. Routes from ${silent.join(', ')} were not tested because Swarmdeck could not connect`
+    return `${pairs.length} of ${pairs.length} overlay routes work${unasked}`
   }
   const nameOf = (id: string): string => names.get(id) ?? id
   const shown = bad.slice(0, 3).map(({ from, to }) => `${nameOf(from)} to ${nameOf(to)}`)
   const more = bad.length > shown.length ? ` and ${bad.length - shown.length} more` : ''
   throw new AppError(
     'engine.failed',
-    `${bad.length} of ${pairs.length} ways over the overlay do not work: ${shown.join(', ')}${more}.`,
+    `${bad.length} of ${pairs.length} overlay routes do not work: ${shown.join(', ')}${more}.`,
     {
       hint: bad.every(isTooLong)
-        ? 'Lower the MTU of the network, or repair the one between these machines.'
-        : `${advice.map((each) => `${each}. `).join('')}Open the data path port over UDP, 7946 over TCP and UDP between these machines; then try again.`,
+        ? 'Lower the overlay network’s MTU, or fix the MTU of the network between these nodes.'
+        : `${advice.map((each) => `${each}. `).join('')}Open the data path port (UDP) and port 7946 (TCP and UDP) between these nodes, then try again.`,
     },
   )
 }

@@ -1,11 +1,10 @@
-// A node that cannot pull says why in words that name what to mend.
 import { expect, it } from 'vitest'
 import { pullFailureInWords } from './whyNoImage.ts'
 
 it.each([
   [
     'Get "https://registry-1.docker.io/v2/": dial tcp: lookup registry-1.docker.io on 10.0.0.2:53: no such host',
-    'its DNS does not find registry-1.docker.io',
+    'its DNS cannot resolve registry-1.docker.io',
   ],
   [
     'Get "https://registry-1.docker.io/v2/": dial tcp 44.1.2.3:443: i/o timeout',

@@ -1,10 +1,10 @@
-// Why a node cannot get an image. The swarm says only that there is none; the node's own engine says more when it is asked.
+// Swarm reports only that an image is missing. Pulling it directly on the node reveals the cause.
 import { errorMessage } from '../../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { engineRequest, messagesIn } from '../../../../core/docker/engineRequest.ts'
 import { streamFailure } from '../../../../core/docker/streamFailure.ts'
 
-/** POST /images/create. @returns one clause, or null where the engine can pull it now. Never rejects. */
+/** @returns the cause as a clause, or null if the pull now succeeds. Never rejects. */
 export async function whyNoImage(engine: Engine, image: string, signal: AbortSignal): Promise<string | null> {
   const query = { fromImage: /[@:][^/]*$/.test(image) ? image : `${image}:latest` }
   const request = { method: 'POST', path: '/images/create', query, about: `image ${image}` } as const
@@ -19,7 +19,7 @@ export async function whyNoImage(engine: Engine, image: string, signal: AbortSig
 
 export function pullFailureInWords(words: string): string {
   const [, unknown] = /lookup ([^\s:]+)/.exec(words) ?? []
-  if (unknown !== undefined) return `its DNS does not find ${unknown}`
+  if (unknown !== undefined) return `its DNS cannot resolve ${unknown}`
   const [, silent] = /dial tcp ([^\s]+): (?:i\/o timeout|connect:)/.exec(words) ?? []
   if (silent !== undefined) return `it cannot reach the registry at ${silent}`
   return words.replace(/\.$/, '')
