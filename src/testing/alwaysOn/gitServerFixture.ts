@@ -1,4 +1,4 @@
-// For lab tests: a private repository over HTTP, which the lab's machines reach too.
+// For lab tests: serves a private Git repository over HTTP, at an address that the lab's nodes can reach.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

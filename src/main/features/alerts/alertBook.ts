@@ -1,4 +1,4 @@
-// Alerts, rules and channels in the database, where the desktop and the browser host both find them.
+// Stores alerts, alert rules and channels in the database, which the desktop app and the web server share.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import {
@@ -14,14 +14,14 @@ import { firstOffered, startingRules } from './startingRules.ts'
 
 const settings = z.object({
   rules: z.array(alertRule),
-  /** A webhook's address is a secret, and kept as one. */
+  /** Webhook URLs are secrets and are stored separately. */
   channels: z.array(alertChannel.omit({ usable: true })),
-  /** Ids of the starting rules that these users have seen: one that was removed does not come back. */
+  /** Ids of the default rules that were already added once, so that a removed rule does not come back. */
   offered: z.array(z.string()).default(firstOffered),
 })
 export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
 
-/** What is told of one, before it has a place in the book. */
+/** The content of an alert before it is stored. */
 export type Found = Pick<Alert, 'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'concerns'>
 const told = alert.pick({
   ruleName: true,
@@ -37,37 +37,36 @@ export interface Lasting {
   /** The same for every alert about the same problem. */
   readonly key: string
   readonly alert: Alert
-  /** When each channel was told of it last, by its id. */
+  /** When each channel was last notified, by channel id. */
   readonly told: Readonly<Record<string, string>>
 }
 
 export interface AlertBook {
   settings(): AlertSettings
   change(to: (before: AlertSettings) => AlertSettings): void
-  /** Those that last, by what they are about. */
+  /** Firing alerts by key. */
   lasting(connectionId: string): Map<string, Lasting>
-  /** Those that ended within a day, and of whose end some channel has still to be told. */
+  /** Alerts that were resolved in the last day and whose resolution has not yet reached every channel. */
   ended(connectionId: string, now: number): Lasting[]
-  /** Those that last, and the latest that ended; newest first. Includes alerts about Swarmdeck itself. */
+  /** Firing and recently resolved alerts, newest first. Includes alerts about Swarmdeck itself. */
   latest(connectionId: string): Alert[]
-  /** Those that lasted at some moment since then, each with what it is about; oldest first. */
+  /** Alerts that were firing at any time after `since`, oldest first. */
   past(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
-  /** Those of one rule that began after either; oldest first. */
+  /** Alerts of one rule with a higher id or a later start than `mark`, oldest first. */
   after(connectionId: string, ruleId: string, mark: Pick<Alert, 'id' | 'since'>): Alert[]
   /** Open alerts that are not muted. */
   countOpen(connectionId: string, now: number): number
-  /** Of all clusters; 0 where there is none. */
+  /** Across all clusters. 0 if there are no alerts. */
   newestId(): number
-  /** What began or ended since, on all clusters. */
+  /** Alerts in any cluster that fired or were resolved after `time`. */
   since(time: string): Alert[]
   find(id: number): Alert | undefined
   begin(connectionId: string, key: string, found: Found, now: number): void
-  /** The same, in other words. */
   retell(id: number, found: Found): void
-  /** @param isNews whether those who were told of it are to be told */
+  /** @param shouldNotify whether the channels that received the alert also receive its resolution */
   end(id: number, now: number, isNews: boolean): void
   mute(ids: readonly number[], until: string | null): void
-  /** Notes that a channel was told of these; null: that it knows of their end. */
+  /** Records when a channel was notified. Null records that it has received the resolution. */
   tell(ids: readonly number[], channelId: string, at: string | null): void
 }
 
@@ -98,7 +97,6 @@ const row = z
 /** NO_CLUSTER is stored as NULL. */
 const OF_CLUSTER = "connection_id IS nullif(?, '')"
 const mostEnded = 200
-/** Days. */
 const keptFor = 30
 const dayMs = 24 * 3_600_000
 
@@ -212,7 +210,6 @@ export function alertBook(database: DatabaseSync): AlertBook {
   }
 }
 
-/** As it stands in the settings, or at its end where it is new. */
 export const withRule = (rules: readonly AlertRule[], rule: AlertRule): AlertRule[] =>
   rules.some(({ id }) => id === rule.id)
     ? rules.map((each) => (each.id === rule.id ? rule : each))

@@ -1,4 +1,4 @@
-// From a cluster's picture to who is told, with a real database, a webhook and a command on this machine.
+// From cluster state to notification, with a real database, a local webhook and a local command.
 import { createServer, type Server } from 'node:http'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -33,7 +33,7 @@ let book: AlertBook
 let alerts: Alerts
 let clusters: ReturnType<AlertParts['clusters']> = []
 const log = () => {}
-/** Commands and servers may take their time on a busy machine. */
+/** Commands and servers can be slow on a busy machine. */
 const soon = <T>(look: () => T) => expect.poll(look, { timeout: 15_000 })
 const minute = 60_000
 const began = Date.now()
@@ -72,13 +72,12 @@ const nodes = (down: readonly string[]) => [
   sampleManager('m1', true, true),
   ...['w1', 'w2', 'w3'].map((id) => sampleNode({ id, state: down.includes(id) ? 'down' : 'ready' })),
 ]
-/** The nodes of these names are down. */
 const show = (...down: string[]): void => {
   clusters = [cluster('a', 'prod', { nodes: nodes(down) })]
 }
 const add = (draft: Parameters<typeof channelDraft.parse>[0]): Promise<AlertChannel> =>
   alerts.addChannel(channelDraft.parse(draft))
-/** What begins together is told once nothing more comes. */
+/** Alerts that fire together are sent once no more have fired for this long. */
 const calm = 10_000
 const told = (): [string, boolean][] => book.latest('a').map(({ text, endedAt }) => [text, endedAt !== null])
 const tells = (channels: string[]): void =>
@@ -88,7 +87,7 @@ const tells = (channels: string[]): void =>
     return { ...before, rules: withRule(before.rules, next) }
   })
 
-it('tells what lasts, goes on over what comes again, and ends it once it stays away', () => {
+it('fires after the waiting time, keeps firing while a problem flaps, and resolves once it stays away', () => {
   show('w1')
   alerts.look(began)
   expect(told()).toEqual([])
@@ -157,7 +156,7 @@ it('gives one notice instead of alerts while offline, and restarts the waiting t
   expect(await news).toMatchObject([{ connectionId: null, title: 'This computer is offline' }])
   expect(told()).toEqual([])
   await vi.advanceTimersByTimeAsync(minute)
-  expect(told()).toEqual([['prod is out of reach', false]])
+  expect(told()).toEqual([['prod is unreachable', false]])
 })
 
 it('notifies the desktop once of a problem of Swarmdeck itself, and lists it with every cluster', async () => {
@@ -184,7 +183,7 @@ it('notifies the desktop once of a problem of Swarmdeck itself, and lists it wit
   ])
 })
 
-it('does not call the outage of a node over that turns out to have left the swarm', () => {
+it('does not resolve the alert of a down node that turns out to have left the swarm', () => {
   show('w1')
   alerts.look(began)
   alerts.look(began + minute)
@@ -198,7 +197,7 @@ it('does not call the outage of a node over that turns out to have left the swar
   expect(book.latest('a').map(({ endedAt }) => endedAt)).toEqual([null])
 })
 
-it('says how often a rule would have fired, by what was told and by what was recorded', async () => {
+it('previews how often a rule would have fired, from past alerts and from recorded metrics', async () => {
   show('w1')
   alerts.look(began)
   alerts.look(began + minute)
@@ -208,7 +207,7 @@ it('says how often a rule would have fired, by what was told and by what was rec
   const { rules } = book.settings()
   const node = rules.find(({ id }) => id === 'node')!
   const cpu = rules.find(({ id }) => id === 'cpu')!
-  // By the hour: twice over 90 %, once of them for two hours, over a gap.
+  // Hourly values with two periods above 90%. The second one spans a gap and lasts over two hours.
   const values = [10, 95, 10, null, 95, null, 95, 20]
   const past = async () => ({
     times: values.map((_, hour) => hour * 60 * minute),
@@ -226,7 +225,7 @@ it('says how often a rule would have fired, by what was told and by what was rec
   expect(await preview({ ...cpu, only: ['w1'], minutes: 120 })).toMatchObject({ week: 1 })
 })
 
-it('counts a peak of some minutes that the averages of the week hide, and shows it', async () => {
+it('counts and charts a short peak that the weekly averages hide', async () => {
   const quarters = Array.from({ length: 7 * 96 }, (_, index) => index * 15 * minute)
   const minutes = Array.from({ length: 2880 }, (_, index) => 5 * 1440 * minute + index * minute)
   const isPeak = (at: number): boolean => at >= 6.5 * 1440 * minute && at < (6.5 * 1440 + 5) * minute
@@ -241,7 +240,7 @@ it('counts a peak of some minutes that the averages of the week hide, and shows 
   expect([day, week, highest?.percents.filter((percent) => percent === 96).length]).toEqual([1, 1, 1])
 })
 
-it('tells neither of trouble nor of its end while the cluster is out of reach', () => {
+it('does not fire or resolve other alerts while the cluster is unreachable', () => {
   show('w1')
   alerts.look(began)
   alerts.look(began + minute)
@@ -259,12 +258,12 @@ it('tells neither of trouble nor of its end while the cluster is out of reach', 
   alerts.look(began + 2 * minute)
   alerts.look(began + 5 * minute)
   expect(told()).toEqual([
-    ['prod is out of reach', false],
+    ['prod is unreachable', false],
     ['w1 is down', false],
   ])
 })
 
-/** A chat that refuses as Discord and Slack say they do. `refuse` answers the next messages instead. */
+/** A webhook with the documented limits of Discord and Slack. Queued replies override the next responses. */
 async function chat() {
   const accepted: { text: string; cluster: string; state: string; content: string; total: number }[] = []
   const refuse: { status: number; headers?: Record<string, string>; text: string }[] = []
@@ -307,7 +306,7 @@ it.each([false, true])('does not resolve a node while it is down again; muted: %
   expect(accepted[2]).toMatchObject({ total: isMuted ? 2 : 3 })
 })
 
-it('tells a webhook, whose address lies sealed, of one outage with one message, and of its end with one', async () => {
+it('sends one webhook message for an outage and one for its resolution, and keeps the URL secret', async () => {
   const { accepted, refuse, host, target } = await chat()
   const page = 'https://deck.example/'
   const { id } = await add({ kind: 'webhook', name: '#ops', target, page })
@@ -316,7 +315,7 @@ it('tells a webhook, whose address lies sealed, of one outage with one message, 
   clusters = [cluster('a', 'prod', { nodes: nodes(['w1']), services: short(2) })]
   alerts.look(began)
   alerts.look(began + minute)
-  // The rule for missing replicas waits for five minutes, but they went with the node.
+  // The rule for missing replicas normally waits five minutes, but these were lost with the node.
   alerts.look(began + minute + calm)
   await soon(() => accepted).toHaveLength(1)
   expect(accepted[0]).toMatchObject({
@@ -341,11 +340,11 @@ it('tells a webhook, whose address lies sealed, of one outage with one message, 
   refuse.push({ status: 403, text: 'no_service' })
   await expect(alerts.test(id)).rejects.toMatchObject({
     code: 'alert.undelivered',
-    message: `${host} refused the message: 403 no_service`,
+    message: `${host} rejected the message: 403 no_service`,
   })
 })
 
-it('cuts what a chat would refuse for its length', async () => {
+it('truncates a message that is too long for a chat service', async () => {
   const { accepted, target } = await chat()
   await add({ kind: 'webhook', name: '#ops', target })
   const services = Array.from({ length: 60 }, (_, index) =>
@@ -365,7 +364,7 @@ it('cuts what a chat would refuse for its length', async () => {
   expect(message?.total).toBe(60)
 })
 
-it('waits as long as a chat asks it to, and then sends only what did not arrive', async () => {
+it('honors Retry-After, then resends only the undelivered messages', async () => {
   const { accepted, refuse, target } = await chat()
   const { id } = await add({ kind: 'webhook', name: '#ops', target })
   refuse.push({ status: 429, headers: { 'Retry-After': '30' }, text: 'rate_limited' })
@@ -388,7 +387,7 @@ it('waits as long as a chat asks it to, and then sends only what did not arrive'
     await new Promise((resolve) => setTimeout(resolve, 20))
   }
   expect(names()).toEqual([])
-  // To be asked to wait is no failure.
+  // Rate limiting does not count as a delivery failure.
   expect(told()).toEqual([['w1 is down', false]])
   const tell = (seconds: number) =>
     soon(() => {
@@ -398,7 +397,7 @@ it('waits as long as a chat asks it to, and then sends only what did not arrive'
   await tell(41).toEqual(['prod', 0])
   await soon(() => [...book.lasting('a').values()].every(({ told: by }) => id in by)).toBe(true)
 
-  // Of two messages the first arrives, and the second is refused.
+  // The first of two messages is delivered, and the second is rejected.
   clusters = [
     cluster('a', 'prod', { nodes: nodes(['w1', 'w2']) }),
     cluster('b', 'stage', { nodes: nodes(['w3']) }),
@@ -410,7 +409,7 @@ it('waits as long as a chat asks it to, and then sends only what did not arrive'
   await tell(140).toEqual(['prod,stage', 0])
 })
 
-it('tells a new channel of every rule, or of those that are chosen, and changes it in its place', async () => {
+it('subscribes a new channel to all or selected rules, and keeps its subscriptions after an edit', async () => {
   const { accepted, target } = await chat()
   const all = await add({ kind: 'webhook', name: 'all', target: 'http://127.0.0.1:9/old' })
   const one = await add({ kind: 'command', name: 'one', target: 'true', rules: ['node'] })
@@ -430,18 +429,21 @@ it('tells a new channel of every rule, or of those that are chosen, and changes 
   expect(accepted).toMatchObject([{ state: 'test' }])
 })
 
-it('says that a channel lost its address with a restart, before there is anything to tell', async () => {
+it('reports a webhook URL that was lost in a restart before any other alert fires', async () => {
   const { id } = await add({ kind: 'webhook', name: '#ops', target: 'http://127.0.0.1:9/x' })
   store.secrets.forget(`alertChannel:${id}`, 0)
   show()
   alerts.look(began)
   alerts.look(began + minute)
   expect(book.latest('a')).toMatchObject([
-    { text: 'Alerts to #ops are not delivered', remedy: expect.stringContaining('enter its address again') },
+    {
+      text: 'Alerts to #ops are not being delivered',
+      remedy: expect.stringContaining('enter its address again'),
+    },
   ])
 })
 
-it('offers rules that came with a later release once', () => {
+it('adds the default rules of a later release only once', () => {
   const { rules } = book.settings()
   const known = rules.slice(0, 13).map((rule) => ({ ...rule, channels: ['ops'] }))
   const channels = [{ id: 'ops', name: '', kind: 'command', target: 'true' }]
@@ -455,17 +457,17 @@ it('offers rules that came with a later release once', () => {
   expect(book.settings().rules).toHaveLength(13)
 })
 
-it.skipIf(isWindows)('gives a command the message as text, not as a part of it', async () => {
+it.skipIf(isWindows)('passes the message to a command in an environment variable', async () => {
   const out = join(folder, 'said')
   const target = `printf %s "$ALERT_TEXT" > ${out}`
   const { id } = await add({ kind: 'command', name: 'On call', target })
   await alerts.test(id)
-  expect(readFileSync(out, 'utf8')).toBe('A test from Swarmdeck: alerts arrive here.')
+  expect(readFileSync(out, 'utf8')).toBe('This is a test alert from Swarmdeck.')
   const bad = await add({ kind: 'command', name: 'Broken', target: 'echo no phone; exit 3' })
-  await expect(alerts.test(bad.id)).rejects.toThrow('ended with exit code 3: no phone')
+  await expect(alerts.test(bad.id)).rejects.toThrow('exited with code 3: no phone')
 })
 
-/** A channel that writes each message into a file, a line each. */
+/** Adds a channel that appends each message to a file as one line. */
 async function notes(): Promise<{ readonly id: string; readonly lines: () => string[] }> {
   const file = join(folder, 'notes')
   const target = `printf '%s\\n' "$ALERT_TEXT" >> ${file}`
@@ -476,33 +478,30 @@ async function notes(): Promise<{ readonly id: string; readonly lines: () => str
 const hour = 60 * minute
 const isDown = expect.stringMatching(/^\[prod\] w1 is down \(since .*\d\d:\d\d .+\)$/)
 
-it.skipIf(isWindows)(
-  'reminds of what lasts as often as its rule says, and not while it is muted',
-  async () => {
-    const { id, lines } = await notes()
-    tells([id])
-    book.change((before) => ({ ...before, rules: before.rules.map((rule) => ({ ...rule, remindHours: 4 })) }))
-    show('w1')
-    for (const after of [0, minute, 2 * minute, 3 * hour, 4.1 * hour, 5 * hour]) {
-      alerts.look(began + after)
-      if (after === 2 * minute) await soon(lines).toEqual([isDown])
-    }
-    const reminded = soon(() => {
-      alerts.look(began + 5 * hour)
-      return lines()
-    })
-    await reminded.toEqual([isDown, expect.stringMatching(/^\[prod\] Still: w1 is down/)])
-    book.mute([book.latest('a')[0]!.id], untilOver)
-    alerts.look(began + 9 * hour)
-    show()
-    alerts.look(began + 10 * hour)
-    alerts.look(began + 11 * hour)
-    expect(told()).toEqual([['w1 is down', true]])
-    expect(lines()).toHaveLength(2)
-  },
-)
+it.skipIf(isWindows)('sends reminders at the interval of the rule, unless the alert is muted', async () => {
+  const { id, lines } = await notes()
+  tells([id])
+  book.change((before) => ({ ...before, rules: before.rules.map((rule) => ({ ...rule, remindHours: 4 })) }))
+  show('w1')
+  for (const after of [0, minute, 2 * minute, 3 * hour, 4.1 * hour, 5 * hour]) {
+    alerts.look(began + after)
+    if (after === 2 * minute) await soon(lines).toEqual([isDown])
+  }
+  const reminded = soon(() => {
+    alerts.look(began + 5 * hour)
+    return lines()
+  })
+  await reminded.toEqual([isDown, expect.stringMatching(/^\[prod\] Still firing: w1 is down/)])
+  book.mute([book.latest('a')[0]!.id], untilOver)
+  alerts.look(began + 9 * hour)
+  show()
+  alerts.look(began + 10 * hour)
+  alerts.look(began + 11 * hour)
+  expect(told()).toEqual([['w1 is down', true]])
+  expect(lines()).toHaveLength(2)
+})
 
-it.skipIf(isWindows)('waits for the end of quiet hours, but not with what is critical', async () => {
+it.skipIf(isWindows)('holds back non-critical alerts until quiet hours end', async () => {
   const { id, lines } = await notes()
   tells([id])
   const time = (at: number): string => new Date(at).toTimeString().slice(0, 5)
@@ -522,7 +521,7 @@ it.skipIf(isWindows)('waits for the end of quiet hours, but not with what is cri
 })
 
 it.skipIf(isWindows)(
-  'makes an alert of a channel that cannot be told, and tells it once that works',
+  'raises an alert for a failing channel, and delivers once the channel works again',
   async () => {
     const file = join(folder, 'phone')
     const target = `test -e ${file} && printf %s "$ALERT_TEXT" > ${file}`
@@ -535,7 +534,7 @@ it.skipIf(isWindows)(
       alerts.look(began + minute + calm)
       return told()
     }).toEqual([
-      ['Alerts to On call are not delivered', false],
+      ['Alerts to On call are not being delivered', false],
       ['w1 is down', false],
     ])
     writeFileSync(file, '')
@@ -546,12 +545,12 @@ it.skipIf(isWindows)(
       return told()
     }).toEqual([
       ['w1 is down', false],
-      ['Alerts to On call are not delivered', true],
+      ['Alerts to On call are not being delivered', true],
     ])
   },
 )
 
-it('tells what a task uses of its limit, and nothing of a node that is down', () => {
+it('reports task usage relative to its limit, and ignores the metrics of a down node', () => {
   const seen = (state: 'ready' | 'down') => {
     const at = new Date(began).toISOString()
     const rates = { diskRead: null, diskWrite: null, networkIn: null, networkOut: null }
@@ -606,11 +605,11 @@ it('tells what a task uses of its limit, and nothing of a node that is down', ()
     rules: rules.map((rule) => ({ ...rule, on: loads.includes(rule.id), minutes: 0 })),
     channels,
   }))
-  expect(seen('down')).toEqual(['web uses 95 % of the memory it may use'])
-  expect(seen('ready')).toEqual(['w1 uses 96 % of its CPU', 'web uses 95 % of the memory it may use'])
+  expect(seen('down')).toEqual(['web uses 95% of the memory available to it'])
+  expect(seen('ready')).toEqual(['w1 uses 96% of its CPU', 'web uses 95% of the memory available to it'])
 })
 
-it('tells of a deploy that failed with nobody there, until one succeeds', () => {
+it('alerts on a failed deploy until a later one succeeds', () => {
   const entry = { connectionId: 'a', connectionName: 'prod', who: 'ana', via: 'browser' } as const
   const deploy = (outcome: 'failed' | 'converged' | 'running', target = 'shop') =>
     store.audit.add({
@@ -632,7 +631,7 @@ it('tells of a deploy that failed with nobody there, until one succeeds', () => 
   deploy('failed')
   deploy('converged', 'blog')
   expect(look(0)).toEqual([['Deploying shop failed', false]])
-  // One that is under way has not mended it yet.
+  // A deploy in progress does not resolve the alert.
   deploy('running')
   expect(look(5)).toEqual([['Deploying shop failed', false]])
   deploy('converged')

@@ -1,4 +1,4 @@
-// Watches all open clusters by the rules, in one program at a time, and tells of what lasts.
+// Evaluates the alert rules for all open clusters and sends notifications. Only one process does this at a time.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type {
@@ -32,7 +32,7 @@ import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 export interface AlertParts {
   readonly book: AlertBook
   readonly secrets: Pick<Secrets, 'one' | 'keep' | 'forget'>
-  /** What is open. The demo's alerts are shown and told to nobody. */
+  /** The open clusters. Alerts in the demo are displayed but never sent. */
   readonly clusters: () => ReadonlyArray<
     Seen & {
       readonly id: string
@@ -47,9 +47,8 @@ export interface AlertParts {
   readonly fetch?: typeof fetch
 }
 
-/** Milliseconds. */
 const lookEvery = 5_000
-/** What comes again within this time has not ended: tasks are replaced all the time. */
+/** A problem that returns within this time is not resolved, because tasks are replaced all the time. */
 const quietMs = 60_000
 const hourMs = 3_600_000
 /** Wi-Fi needs some seconds after a wake, which is not worth a notification. */
@@ -65,9 +64,9 @@ const OFFLINE_NOTICE = {
 
 export class Alerts {
   readonly #parts: AlertParts
-  /** Since when it is found, before anybody is told. */
+  /** When each problem was first seen, until its alert fires. */
   readonly #found = new Map<string, number>()
-  /** Since when it is gone, before that is told. */
+  /** When each problem disappeared, until its alert is resolved. */
   readonly #gone = new Map<string, number>()
   readonly #messenger: Messenger
 
@@ -76,14 +75,13 @@ export class Alerts {
     this.#messenger = new Messenger(parts)
   }
 
-  /** As it is seen now. @throws AppError `connection.notConnected` */
+  /** @throws AppError `connection.notConnected` */
   cluster(id: string): ReturnType<AlertParts['clusters']>[number] {
     const cluster = this.#parts.clusters().find((each) => each.id === id)
     if (cluster === undefined) throw new AppError('connection.notConnected', 'This cluster is not connected.')
     return cluster
   }
 
-  /** Looks at all clusters once. */
   look(now = Date.now()): void {
     const { rules } = this.#parts.book.settings()
     const news = this.#parts.clusters().map((cluster) => {
@@ -100,7 +98,7 @@ export class Alerts {
     )
   }
 
-  /** @returns how to stop @param isOurs whether this program is the one that watches */
+  /** Starts polling, and returns a function that stops it. */
   start(isOurs: () => boolean, wake: Pick<WakeWatch, 'check' | 'onResume'>): () => void {
     const unsubscribe = wake.onResume(() => this.#restartWaiting())
     const stop = startPeriodicJob({
@@ -122,7 +120,7 @@ export class Alerts {
     yield* pollChanges(() => this.#parts.book.latest(connectionId), 2_000, signal)
   }
 
-  /** One notice for what begins together on a cluster, and one for its end. */
+  /** Desktop notifications. Alerts of one cluster that fire or resolve together share a notification. */
   async *news(
     signal: AbortSignal,
   ): AsyncGenerator<{ connectionId: string | null; title: string; body: string }> {
@@ -196,7 +194,7 @@ export class Alerts {
   /** @throws AppError `engine.notFound` */
   async changeChannel(id: string, { kind, name, target, page, rules: chosen }: ChannelChange): Promise<void> {
     const known = this.#parts.book.settings().channels.find((each) => each.id === id)
-    if (known?.kind !== kind) throw new AppError('engine.notFound', 'This channel is gone.')
+    if (known?.kind !== kind) throw new AppError('engine.notFound', 'This channel no longer exists.')
     const isKept = kind === 'webhook' && target === ''
     if (kind === 'webhook' && !isKept) await this.#parts.secrets.keep(owners.alertChannel(id), 0, target)
     const shown = isKept ? known.target : shownTarget(kind, target)
@@ -255,12 +253,12 @@ export class Alerts {
       }
       const since = this.#found.get(of(each.key)) ?? now
       this.#found.set(of(each.key), since)
-      // The demo's troubles are older than the program.
+      // The demo's problems are meant to predate the process, so they fire immediately.
       return [{ ...each, isDue: cluster.demo || now - since >= each.rule.minutes * 60_000 }]
     })
     const isLoss = fresh.some(({ isDue, finding }) => isDue && isIn(losses, finding))
     for (const { key, found: what, finding, isDue } of fresh) {
-      // What a lost node takes with it is told with the node, not minutes later.
+      // Service problems caused by a lost node fire together with the node's alert, not minutes later.
       if (!isDue && !(isLoss && isIn(lostWithNode, finding))) continue
       this.#found.delete(of(key))
       book.begin(cluster.id, key, what, now)
@@ -273,13 +271,13 @@ export class Alerts {
     for (const [key, { alert }] of lasting) {
       if (present.has(key)) continue
       const rule = ruleOf(rules, key)
-      // What nobody watches for any more is over at once, and no news.
+      // An alert whose rule was disabled or removed resolves immediately, without a notification.
       if (rule?.on && isUnknown(key)) continue
       const gone = this.#gone.get(of(key)) ?? now
       this.#gone.set(of(key), gone)
       if (rule?.on && now - gone < quietMs) continue
       this.#gone.delete(of(key))
-      // A failure that nobody mended is only too old to be told.
+      // A failure that expired without being fixed must not be announced as resolved.
       const isOld = rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= failureLastsMs - hourMs
       // Downtime is reported after it is over, so there is nothing to resolve.
       const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
@@ -296,7 +294,7 @@ export class Alerts {
     return { cluster, lasting: loud, ended }
   }
 
-  /** A channel that cannot be told is an alert itself, for whoever looks here. */
+  /** A channel that cannot be notified raises its own alert, which is shown only in Swarmdeck. */
   #untold(clusterId: string): Observation[] {
     const ruleName = 'Alerts not delivered'
     const about = (
@@ -318,13 +316,13 @@ export class Alerts {
       found: {
         ruleName,
         severity: 'degraded',
-        text: `Alerts to ${name} are not delivered`,
+        text: `Alerts to ${name} are not being delivered`,
         because: error.message,
         remedy: error.hint,
         link: null,
       },
     })
-    // The keychain may answer late.
+    // Wait a minute, because the keychain may be slow to respond.
     const unknown = this.rules()
       .channels.filter(({ usable }) => !usable && clusterId !== NO_CLUSTER)
       .map((channel) => about(channel, addressUnknown(channel), 1))
@@ -337,18 +335,17 @@ export class Alerts {
   }
 }
 
-/** Findings that take services with them, */
 const losses = ['quorumLost', 'nodeDown', 'managerUnreachable'] as const
-/** and what they do to these. */
+/** Service findings that the loss of a node can cause. */
 const lostWithNode = ['serviceDown', 'serviceDegraded', 'crashLooping'] as const
 const isIn = (kinds: readonly Observation['finding'][], kind: Observation['finding']): boolean =>
   kind !== undefined && kinds.includes(kind)
 
-/** A webhook's address is a secret: its host is shown. */
+/** A webhook URL is a secret, so only its host is shown. */
 const shownTarget = (kind: AlertChannel['kind'], target: string): string =>
   kind === 'webhook' ? new URL(target).host : target
 
-/** @param chosen ids of the rules that tell the channel; null: all */
+/** @param ruleIds the rules that notify the channel, or null for all rules */
 const telling = (
   rules: readonly AlertRule[],
   channelId: string,
@@ -362,7 +359,7 @@ const telling = (
 const ruleOf = (rules: readonly AlertRule[], key: string): AlertRule | undefined =>
   rules.find(({ id }) => id === key.split(' ')[0])
 
-/** Whether a multiple of `every` since `start` lies between these times. */
+/** Whether `start` plus a multiple of `intervalMs` falls between `from` and `until`. */
 function isPassed(start: string, every: number, from: string, until: string): boolean {
   const count = (time: string): number => Math.floor((Date.parse(time) - Date.parse(start)) / every)
   return count(until) > Math.max(0, count(from))

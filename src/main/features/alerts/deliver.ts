@@ -1,4 +1,4 @@
-// Tells somebody outside: a webhook, or a command on this machine.
+// Delivers an alert message to a webhook or a local command.
 import { unescape } from 'node:querystring'
 import { AppError } from '../../../shared/errors.ts'
 import { runProcess, sanitizeShellVariable } from '../../core/platform/processes.ts'
@@ -6,7 +6,6 @@ import type { Message } from './message.ts'
 
 const patienceMs = 10_000
 const longestAnswer = 300
-/** However long a service asks to be left alone. */
 const longestWaitMs = 3_600_000
 
 /** `fetch` refuses a URL with credentials, and quotes it in the error. They are sent as Basic authentication instead. */
@@ -24,8 +23,9 @@ export function splitCredentials(address: string): {
 }
 
 /**
- * Slack, Mattermost and Rocket.Chat show `text`, Discord `content`. @returns what was answered
- * @throws AppError `alert.undelivered`, without the address: it is a secret; with `waitMs` in its details where it is to wait
+ * Slack, Mattermost and Rocket.Chat display `text`, and Discord displays `content`.
+ * @returns the response status and body
+ * @throws AppError `alert.undelivered`, which never includes the secret URL. `details.waitMs` holds any Retry-After.
  */
 export async function callWebhook(address: string, message: Message, fetching = fetch): Promise<string> {
   const { url, host, headers } = splitCredentials(address)
@@ -43,29 +43,29 @@ export async function callWebhook(address: string, message: Message, fetching = 
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
     const isLate = cause instanceof DOMException && cause.name === 'TimeoutError'
     const why = isLate
-      ? 'no answer within 10 s'
+      ? 'no response within 10 s'
       : cause instanceof Error && !cause.message.includes('://')
         ? cause.message
         : 'no connection'
-    throw new AppError('alert.undelivered', `${host} did not get the message: ${why}.`)
+    throw new AppError('alert.undelivered', `The message could not be delivered to ${host}: ${why}.`)
   }
   const answer = (await response.text().catch(() => '')).trim().slice(0, longestAnswer)
   const said = `${response.status}${answer === '' ? '' : ` ${answer}`}`
   if (response.ok) return said
   const waitMs = waitOf(response.headers.get('Retry-After'))
-  if (waitMs === null) throw new AppError('alert.undelivered', `${host} refused the message: ${said}`)
+  if (waitMs === null) throw new AppError('alert.undelivered', `${host} rejected the message: ${said}`)
   throw new AppError(
     'alert.undelivered',
-    `${host} takes no messages for ${Math.ceil(waitMs / 1000)} s: ${said}`,
-    { details: { waitMs }, hint: 'Nothing is to be done: they are sent then.' },
+    `${host} is not accepting messages for ${Math.ceil(waitMs / 1000)} s: ${said}`,
+    { details: { waitMs }, hint: 'No action is needed. Swarmdeck retries after that time.' },
   )
 }
 
-/** Names and errors hold what they like, and wake nobody but those who read the channel. */
+/** Names and errors can contain any text, and must not trigger a mention such as @everyone. */
 const withoutMentions = (text: string): string =>
   text.replaceAll(/@(?=(?:all|channel|here|everyone)\b)/gi, '@\u200b').replaceAll('<!', '<\u200b!')
 
-/** Seconds, or a date. */
+/** Retry-After holds either seconds or a date. */
 function waitOf(retryAfter: string | null): number | null {
   if (retryAfter === null) return null
   const seconds = Number(retryAfter)
@@ -74,8 +74,9 @@ function waitOf(retryAfter: string | null): number | null {
 }
 
 /**
- * In the shell; the message is in its environment, so that no name becomes a part of the command.
- * @returns what it printed @throws AppError `alert.undelivered`
+ * Runs the command in a shell and returns its output. The message is passed in environment variables to prevent
+ * shell injection.
+ * @throws AppError `alert.undelivered`
  */
 export async function runCommand(command: string, { cluster, state, text, url }: Message): Promise<string> {
   const env = {
@@ -92,7 +93,7 @@ export async function runCommand(command: string, { cluster, state, text, url }:
     throw new AppError('alert.undelivered', 'The shell for the command could not be started.', { cause })
   })
   const output = (stdout.trim() || stderr.trim()).slice(0, longestAnswer)
-  if (code === 0 && !stopped) return output === '' ? 'The command ended well.' : output
-  const how = stopped ? 'did not end within 30 s' : `ended with exit code ${code ?? 'unknown'}`
+  if (code === 0 && !stopped) return output === '' ? 'The command succeeded.' : output
+  const how = stopped ? 'did not finish within 30 s' : `exited with code ${code ?? 'unknown'}`
   throw new AppError('alert.undelivered', `The command ${how}${output === '' ? '.' : `: ${output}`}`)
 }

@@ -1,4 +1,5 @@
-// Operations from here that failed and were not mended since: what nobody watches, such as a deploy by itself, is told by these.
+// Finds operations that failed and have not succeeded since, so that unattended work such as an automatic deploy
+// raises an alert.
 import { newCommitOf } from '../../../shared/apps/appRecord.ts'
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
@@ -6,15 +7,15 @@ import { partsOfEntry, type AuditEntry } from '../../../shared/model/audit.ts'
 import type { Parts } from '../../../shared/access/stackParts.ts'
 
 export interface Failure {
-  /** The same for each failure of the same thing. */
+  /** A key that is the same for repeated failures of one target. */
   readonly about: string
   readonly what: Extract<AlertRule['when'], { kind: 'failed' }>['what']
   readonly target: string
   readonly text: string
   readonly because: string | null
-  /** Of this stack the newest commit waits: its plan helps. */
+  /** The stack whose newest commit is not deployed. The alert links to its plan. */
   readonly stack?: string
-  /** The page of backups helps. */
+  /** Links the alert to the Backups page. */
   readonly isBackup?: boolean
   /** What to do, if no page shows it. */
   readonly remedy?: string
@@ -24,15 +25,18 @@ export interface Failure {
   readonly concerns?: Parts
 }
 
-/** So long a failure is told, should nobody try again; milliseconds. */
+/** How long a failure alert fires if the operation is not retried. */
 export const failureLastsMs = 24 * 3_600_000
 
-/** Who acts where a rule does, as the audit log has it: its failures are told by the rule. */
+/** The audit log user for automation rules. Their failures are reported per rule instead. */
 export const ruleUser = 'a rule'
 
 const deploys = new Set(['stack.deploy', 'stack.deployNewest', 'stack.restore', 'app.deploy', 'app.switch'])
 
-/** @param entries the latest of each target, where that failed @param commits what is known of the apps' repositories */
+/**
+ * @param entries the most recent audit entry of each target, if it failed
+ * @param commits the last known state of the apps' repositories
+ */
 export function failuresOf(
   entries: readonly AuditEntry[],
   apps: readonly App[],
@@ -40,7 +44,7 @@ export function failuresOf(
 ): Failure[] {
   const waiting = apps.flatMap((app): Failure[] => {
     const known = commits.find((each) => each.app === app.name)
-    // Whoever deploys by hand sees why it fails.
+    // A user who deploys manually already sees the error.
     if (!app.autoDeploy || known === undefined || known.problem === null || newCommitOf(app, known) === null)
       return []
     const text = `The new commit of ${app.name} is not deployed`

@@ -1,4 +1,3 @@
-// Alerts, their rules, and who is told.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ChannelDraft } from '../../../shared/model/alert.ts'
@@ -14,10 +13,10 @@ export const alertsHandlers = (
   metrics: Pick<Metrics, 'past'>,
   confirm: AppDeps['confirm'],
 ): Handlers['alerts'] => {
-  /** Asks about the one thing that a page can have run on this very machine. @throws AppError `cancelled` */
+  /** A command channel lets the UI run code on this computer, so the user must confirm it. @throws AppError `cancelled` */
   async function allowed({ kind, target }: Pick<ChannelDraft, 'kind' | 'target'>): Promise<void> {
     if (kind !== 'command' || confirm === undefined) return
-    const question = 'Run this command on this computer when an alert begins or ends?'
+    const question = 'Run this command on this computer when an alert fires or resolves?'
     if (!(await confirm(question, target, 'Allow')))
       throw new AppError('cancelled', 'The command was not allowed.')
   }

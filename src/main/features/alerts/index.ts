@@ -24,7 +24,7 @@ export type { TroubleSince } from './troubleSince.ts'
 interface AlertsFeatureDeps {
   readonly metrics: Metrics
   readonly commits: AppBook['commits']
-  /** Rules that run by themselves and failed, and destinations of backups that cannot be used. */
+  /** Failed automation rules and unusable backup destinations. */
   readonly failedRules: (connectionId: string) => readonly Failure[]
   readonly selfChecks: () => SelfChecks
 }
@@ -47,7 +47,7 @@ export function createAlertsFeature(
         const failures = (): readonly Failure[] => {
           if (known !== null) return known
           const newest = commits(id)
-          // Only a commit that could not be deployed is about an app
+          // Apps are needed only if a commit could not be deployed.
           const apps = newest.some(({ problem }) => problem !== null)
             ? appsOf(state.services.values(), state.nodes.values())
             : []

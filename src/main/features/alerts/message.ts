@@ -1,40 +1,39 @@
-// What a message says of the alerts of one cluster: as text for people, and each alert for scripts. Pure.
+// Formats the alerts of one cluster as a message, with text for people and structured data for scripts.
 import { NO_CLUSTER, type Alert } from '../../../shared/model/alert.ts'
 
 export interface Message {
   readonly cluster: string
   readonly state: 'firing' | 'resolved' | 'test'
-  /** As chats show it: one line, and one more for each alert where there are several. */
+  /** The chat text: a summary line, plus one line per alert if there are several. */
   readonly text: string
-  /** The page with these alerts; null where nobody said where Swarmdeck is opened. */
+  /** Link to the Alerts page. Null if the channel has no Swarmdeck URL. */
   readonly url: string | null
   readonly alerts: readonly Pick<
     Alert,
     'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'since' | 'endedAt'
   >[]
-  /** How many there are; `alerts` holds the first of them. */
+  /** The number of alerts, which can exceed the length of `alerts`. */
   readonly total: number
 }
 
 export interface News {
   readonly alert: Alert
-  /** It was told before, and lasts. */
+  /** The alert was sent before and is still firing. */
   readonly isReminder?: boolean
 }
 
-/** Discord refuses longer ones; Telegram takes 4,096, Mattermost up to 16,383, Slack 40,000 characters. */
+/** Discord's limit. Telegram allows 4,096 characters, Mattermost up to 16,383 and Slack 40,000. */
 export const longestText = 2_000
-/** Of one alert, where others follow. */
+/** Applies to each alert in a message with several. */
 const longestLine = 300
 const mostListed = 100
 
 interface Place {
   readonly cluster: { readonly id: string; readonly name: string }
-  /** Where Swarmdeck is opened; empty where that is not known. */
+  /** The URL of Swarmdeck, or empty if it is unknown. */
   readonly page: string
 }
 
-/** @param longest characters of its text */
 export function messageOf(
   state: 'firing' | 'resolved',
   news: readonly News[],
@@ -68,7 +67,7 @@ export function messageOf(
   }
 }
 
-/** What is critical comes first, and a node before what ran on it. */
+/** Sorts new alerts before reminders, critical alerts first, and nodes before their services. */
 const rank = ({ alert: { severity, link }, isReminder = false }: News): number =>
   (isReminder ? 4 : 0) + (severity === 'critical' ? 0 : 2) + (link?.kind === 'service' ? 1 : 0)
 
@@ -90,7 +89,7 @@ function bodyOf(state: 'firing' | 'resolved', news: readonly News[], longest: nu
     const words = state === 'resolved' ? `${each.alert.text} (${lengthOf(each.alert)})` : inWords(each)
     const line = `- ${cut(words, longestLine)}`
     const rest = `- and ${news.length - index} more`
-    // There must be room for the rest, too, unless this is the last one.
+    // Leave space for the "and N more" line, unless this is the last alert.
     const needed = line.length + 1 + (index === news.length - 1 ? 0 : rest.length + 1)
     if (needed > left) return [...lines, rest].join('\n')
     lines.push(line)
@@ -101,13 +100,13 @@ function bodyOf(state: 'firing' | 'resolved', news: readonly News[], longest: nu
 
 function inWords({ alert: { text, because }, isReminder = false }: News): string {
   const why = because === null ? '' : `: ${because.replaceAll(/\s+/g, ' ').replace(/\.$/, '')}`
-  return `${isReminder ? 'Still: ' : ''}${text}${why}`
+  return `${isReminder ? 'Still firing: ' : ''}${text}${why}`
 }
 
 const cut = (text: string, longest: number): string =>
   text.length <= longest ? text : `${text.slice(0, longest - 1)}…`
 
-/** By the clock and in the zone of this machine, as in `23:14 GMT+1`; with its day where that was not today. */
+/** Local time, such as `23:14 GMT+1`. Includes the date if it is not today. */
 function timeOf(at: string): string {
   const date = new Date(at)
   const isToday = date.toDateString() === new Date().toDateString()
@@ -119,14 +118,13 @@ function timeOf(at: string): string {
   })
 }
 
-/** As in `12 min`. */
+/** For example, `12 min`. */
 function lengthOf({ since, endedAt }: Alert): string {
   const minutes = Math.max(1, Math.round((Date.parse(endedAt ?? since) - Date.parse(since)) / 60_000))
   if (minutes < 120) return `${minutes} min`
   return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} d`
 }
 
-/** For a notification on this machine. */
 export function noticeOf(
   state: 'firing' | 'resolved',
   news: readonly News[],
@@ -135,7 +133,7 @@ export function noticeOf(
   const [first, ...others] = news.toSorted((one, other) => rank(one) - rank(other))
   if (first === undefined) return { title: '', body: cluster }
   const { text, because } = first.alert
-  const before = state === 'resolved' ? 'Resolved: ' : first.isReminder === true ? 'Still: ' : ''
+  const before = state === 'resolved' ? 'Resolved: ' : first.isReminder === true ? 'Still firing: ' : ''
   if (others.length > 0)
     return {
       title: `${before}${text}, and ${others.length} more`,

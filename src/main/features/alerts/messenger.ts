@@ -1,5 +1,5 @@
-// Tells channels of alerts: one message for what comes together, one for its end, again where a rule says so, after their quiet
-// hours, and after a failure. What arrived is noted with each message, so that only the rest is sent again.
+// Sends alerts to channels. Handles grouping, resolutions, reminders, quiet hours and retries. Each delivered
+// message is recorded, so a retry sends only the rest.
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import type { Alert, AlertChannel, AlertRule, QuietHours } from '../../../shared/model/alert.ts'
@@ -14,15 +14,14 @@ export interface MessengerParts {
   readonly book: Pick<AlertBook, 'settings' | 'tell'>
   readonly secrets: Pick<Secrets, 'one'>
   readonly log: Log
-  /** Through the proxy that this system is set to. */
+  /** Uses the system proxy. */
   readonly fetch?: typeof fetch
 }
 
-/** What there is to tell of one cluster. */
 export interface ClusterNews {
   readonly cluster: { readonly id: string; readonly name: string }
   readonly lasting: readonly (Lasting & { readonly rule: AlertRule })[]
-  /** Those that ended, and of whose end some channel does not know yet. */
+  /** Resolved alerts whose resolution has not yet reached every channel. */
   readonly ended: readonly Lasting[]
 }
 interface Due {
@@ -30,31 +29,30 @@ interface Due {
   readonly state: 'firing' | 'resolved'
   readonly news: readonly News[]
 }
-/** A channel that is left alone for a while. */
 interface Rest {
   readonly until: number
   readonly tries: number
-  /** Null where the service only asked to wait. */
+  /** Null if the channel is only rate limited. */
   readonly failure: { readonly clusterId: string; readonly error: AppError } | null
 }
 export type Channel = Omit<AlertChannel, 'usable'>
 
 const hourMs = 3_600_000
-/** After a failure; twice as long after each further one. */
+/** Doubles after each further failure. */
 const restMs = 60_000
 const longestRestMs = 15 * 60_000
-/** Slack takes one message a second. */
+/** Slack accepts one message per second. */
 const paceMs = 1_100
-/** One outage is found piece by piece: it is told once nothing more came for so long, */
+/** An outage raises its alerts gradually, so they are sent once no new alert has fired for this long. */
 const calmMs = 10_000
-/** or once its first piece is so old. */
+/** Measured from the first alert of a group. */
 const longestGatherMs = 30_000
-/** An end waits so long for the others. */
+/** How long a resolved alert waits for others to resolve. */
 const endsWaitMs = 2 * 60_000
-/** Text of a message that comes after a refusal: the length may have been the reason. */
+/** A retry is shorter, in case the message was rejected for its length. */
 const shortText = 500
 
-/** Whether more may belong to what happened at these times. */
+/** Whether to wait for more alerts before sending the ones that fired at these times. */
 export function isGathering(times: readonly number[], now: number): boolean {
   const ages = times.map((time) => Math.abs(now - time))
   return ages.length > 0 && Math.min(...ages) < calmMs && Math.max(...ages) < longestGatherMs
@@ -62,16 +60,16 @@ export function isGathering(times: readonly number[], now: number): boolean {
 
 export class Messenger {
   readonly #parts: MessengerParts
-  /** By channel. */
+  /** By channel id. */
   readonly #rests = new Map<string, Rest>()
-  /** Channels to which messages are under way. */
+  /** Ids of channels with a delivery in progress. */
   readonly #busy = new Set<string>()
 
   constructor(parts: MessengerParts) {
     this.#parts = parts
   }
 
-  /** Tells each channel what it does not know yet, and what it is to be reminded of. */
+  /** Sends each channel its new alerts, resolutions and due reminders. */
   inform(all: readonly ClusterNews[], now: number): void {
     for (const channel of this.#parts.book.settings().channels) {
       if (this.#busy.has(channel.id) || now < (this.#rests.get(channel.id)?.until ?? 0)) continue
@@ -80,13 +78,13 @@ export class Messenger {
       this.#busy.add(channel.id)
       this.#send(channel, due, now)
         .catch((error: unknown) =>
-          this.#parts.log('error', 'Alerts could not be noted as told', { error: String(error) }),
+          this.#parts.log('error', 'The delivery of alerts could not be recorded', { error: String(error) }),
         )
         .finally(() => this.#busy.delete(channel.id))
     }
   }
 
-  /** Channels that could not be told of this cluster, and why. */
+  /** The channels that failed to receive this cluster's alerts. */
   failures(clusterId: string): { readonly channel: Channel; readonly error: AppError }[] {
     return this.#parts.book.settings().channels.flatMap((channel) => {
       const failure = this.#rests.get(channel.id)?.failure ?? null
@@ -97,8 +95,8 @@ export class Messenger {
   /** @throws AppError `alert.undelivered` */
   async test(channelId: string): Promise<string> {
     const channel = this.#parts.book.settings().channels.find(({ id }) => id === channelId)
-    if (channel === undefined) throw new AppError('engine.notFound', 'This channel is gone.')
-    const text = 'A test from Swarmdeck: alerts arrive here.'
+    if (channel === undefined) throw new AppError('engine.notFound', 'This channel no longer exists.')
+    const text = 'This is a test alert from Swarmdeck.'
     const url = channel.page === '' ? null : channel.page
     const answer = await this.#deliver(channel, {
       cluster: '',
@@ -112,12 +110,11 @@ export class Messenger {
     return answer
   }
 
-  /** Its way was mended: nothing waits any longer. */
   retry(channelId: string): void {
     this.#rests.delete(channelId)
   }
 
-  /** Null where it is not known here. */
+  /** The command or webhook URL. Null if the URL is not available to this process. */
   address({ id, kind, target }: Pick<Channel, 'id' | 'kind' | 'target'>): string | null {
     return kind === 'command' ? target : this.#parts.secrets.one(owners.alertChannel(id))
   }
@@ -130,7 +127,7 @@ export class Messenger {
       try {
         await this.#deliver(channel, messageOf(state, news, { cluster, page: channel.page }, longest))
       } catch (thrown) {
-        return this.#rest(channel, cluster.id, toAppError(thrown, `Telling ${channel.name}`), now)
+        return this.#rest(channel, cluster.id, toAppError(thrown, `Notifying ${channel.name}`), now)
       }
       this.#rests.delete(channel.id)
       const at = state === 'firing' ? new Date(now).toISOString() : null
@@ -146,7 +143,7 @@ export class Messenger {
     const { tries: before = 0, failure = null } = this.#rests.get(id) ?? {}
     const tries = before + 1
     const waitMs = error.details?.['waitMs']
-    // Being asked to wait is no failure, unless it never ends.
+    // Rate limiting counts as a failure only if it persists.
     if (typeof waitMs === 'number' && waitMs <= restMs && tries < 5) {
       this.#rests.set(id, { until: now + waitMs, tries, failure })
       return
@@ -166,11 +163,11 @@ export class Messenger {
 }
 
 export const addressUnknown = ({ name }: Pick<Channel, 'name'>): AppError =>
-  new AppError('alert.undelivered', `The address of ${name} was not kept when Swarmdeck closed.`, {
-    hint: `Edit ${name} on the page Alerts, and enter its address again.`,
+  new AppError('alert.undelivered', `The address of ${name} was not saved when Swarmdeck closed.`, {
+    hint: `Edit ${name} on the Alerts page and enter its address again.`,
   })
 
-/** At most one message of each kind. */
+/** Returns at most one firing and one resolved message. */
 function dueOf({ cluster, lasting, ended }: ClusterNews, channel: Channel, now: number): Due[] {
   const own = lasting.filter(
     ({ rule, alert }) => rule.channels.includes(channel.id) && !isQuiet(channel.quiet, alert, now),
@@ -201,7 +198,7 @@ function dueOf({ cluster, lasting, ended }: ClusterNews, channel: Channel, now: 
   ]
 }
 
-/** By the clock of this machine. */
+/** Quiet hours are in this computer's local time. */
 export function isQuiet(
   quiet: QuietHours | null,
   { severity }: Pick<Alert, 'severity'>,

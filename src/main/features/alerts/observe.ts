@@ -1,4 +1,4 @@
-// What the rules find in a cluster at one moment. Pure.
+// Evaluates the alert rules against a snapshot of a cluster.
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { TaskFigures } from '../../../shared/model/metrics.ts'
@@ -11,17 +11,17 @@ import type { Failure } from './failures.ts'
 
 export interface Observation {
   readonly rule: AlertRule
-  /** What it is about, also when the words change. */
+  /** Identifies the problem, even if its text changes. */
   readonly key: string
   readonly found: Found
-  /** Which finding it is; undefined where it is none. */
+  /** Undefined if the observation does not come from a health finding. */
   readonly finding?: Finding
 }
 type Finding = ClusterHealth['reasons'][number]['kind']
 
 export interface Observed {
   readonly holding: readonly Observation[]
-  /** Whether it cannot be told: neither found nor over. */
+  /** Whether a problem cannot be evaluated right now, so its alert neither fires nor resolves. */
   readonly isUnknown: (key: string) => boolean
 }
 
@@ -29,14 +29,13 @@ export interface Seen {
   readonly name: string
   readonly state: ClusterState
   readonly health: ClusterHealth | null
-  /** Null where nobody measures. */
+  /** Null if no metrics are being collected. */
   readonly figures: Measured | null
-  /** Operations that failed, and nobody has mended since. */
+  /** Operations that failed and have not succeeded since. */
   readonly failures: () => readonly Failure[]
 }
 
 const figureWords = { cpu: 'CPU', memory: 'memory', disk: 'disk' } as const
-/** Figures that are older say nothing of now; milliseconds. */
 export const oldMs = 3 * 60_000
 
 export function observe(rules: readonly AlertRule[], seen: Seen, now: number): Observed {
@@ -101,9 +100,9 @@ const away = (rule: AlertRule, { name, state: { link } }: Seen): Observation => 
   found: {
     ruleName: rule.name,
     severity: 'critical',
-    text: `${name} is out of reach`,
+    text: `${name} is unreachable`,
     because: link.state === 'reconnecting' || link.state === 'failed' ? link.error.message : null,
-    remedy: 'Swarmdeck tries again by itself. The swarm may well go on without it.',
+    remedy: 'Swarmdeck keeps trying to reconnect. The swarm itself may still be running normally.',
     link: null,
   },
 })
@@ -121,8 +120,8 @@ const findings = (rule: AlertRule, { findings: kinds }: When<'finding'>, { healt
     }))
 
 /**
- * A manager that fails is out of reach first, then down, and the other way round when it comes back: that is one outage. A node
- * that left the swarm is down first, too, until its machine has said so.
+ * A failing manager is first unreachable and then down, and the reverse when it recovers. A node that left the
+ * swarm also appears as down until its Docker reports that it left. Each sequence counts as one outage.
  */
 export const topicOf = (kind: Finding): Finding =>
   kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
@@ -147,12 +146,12 @@ const failed = (rule: AlertRule, { what }: When<'failed'>, { failures }: Seen): 
 function helpFor({ stack, isBackup, rule, remedy }: Failure): Pick<Found, 'remedy' | 'link'> {
   if (stack !== undefined)
     return {
-      remedy: 'See its plan, and deploy it by hand.',
+      remedy: 'Review the plan and deploy it manually.',
       link: { kind: 'stack', id: stack, name: stack },
     }
   if (isBackup === true)
     return {
-      remedy: 'Backups shows what is missing, and where it is kept.',
+      remedy: 'See the Backups page for missing backups and their destinations.',
       link: { kind: 'backups', id: 'backups', name: 'Backups' },
     }
   if (rule !== undefined)
@@ -160,10 +159,10 @@ function helpFor({ stack, isBackup, rule, remedy }: Failure): Pick<Found, 'remed
       remedy: 'The rule’s runs show the details.',
       link: { kind: 'rule', id: rule.id, name: rule.name },
     }
-  return { remedy: remedy ?? 'Activity has the whole entry.', link: null }
+  return { remedy: remedy ?? 'See the Activity page for details.', link: null }
 }
 
-/** Findings are parts of a sentence; a name stays as it is. */
+/** Capitalizes the text of a finding, unless it starts with a name. */
 const asSentence = (text: string, link: Found['link']): string =>
   link !== null && text.startsWith(link.name) ? text : text.charAt(0).toUpperCase() + text.slice(1)
 
@@ -175,7 +174,7 @@ export const subjectsOf = (
     ? [...nodes.values()].map(({ id, hostname: name }) => ({ kind: 'node', id, name }))
     : [...services.values()].map(({ id, name }) => ({ kind: 'service', id, name }))
 
-/** Percent that a node, or the task of a service that uses most, takes of what it may; null where that is not known. */
+/** The usage of a node, or of a service's busiest task, as a percentage of its limit. Null if unknown. */
 type Used = (id: string, figure: When<'figure'>['figure']) => number | null
 
 function overused(
@@ -187,7 +186,7 @@ function overused(
   return subjectsOf(of, state).flatMap((link): Observation[] => {
     const percent = used(link.id, figure)
     if (percent === null || percent < over) return []
-    const what = `${Math.floor(percent)} % of ${of === 'node' ? 'its' : 'the'} ${figureWords[figure]}`
+    const what = `${Math.floor(percent)}% of ${of === 'node' ? 'its' : 'the'} ${figureWords[figure]}`
     return [
       {
         rule,
@@ -195,13 +194,13 @@ function overused(
         found: {
           ruleName: rule.name,
           severity: percent >= 95 && of === 'node' ? 'critical' : 'degraded',
-          text: `${link.name} uses ${what}${of === 'node' ? '' : ' it may use'}`,
+          text: `${link.name} uses ${what}${of === 'node' ? '' : ' available to it'}`,
           because: null,
           remedy:
             of === 'service'
-              ? 'Raise its limit, or spread the work over more replicas.'
+              ? 'Increase its limit, or spread the work over more replicas.'
               : figure === 'disk'
-                ? 'The node’s page shows under Machine what fills it, and frees space.'
+                ? 'Open Machine on the node’s page to see disk usage and free up space.'
                 : null,
           link,
         },
@@ -216,7 +215,7 @@ export function usedOf({ figures, state: { nodes, services } }: Seen, now: numbe
   return (id, figure) => {
     if (nodes.has(id)) {
       const node = byNode.get(id)
-      // What a node used before it was lost says nothing of now.
+      // The last metrics of a lost node are stale.
       if (node === undefined || !isFresh(node.at) || nodes.get(id)?.state !== 'ready') return null
       if (figure === 'cpu') return node.cpuPercent
       return figure === 'memory'
@@ -228,7 +227,7 @@ export function usedOf({ figures, state: { nodes, services } }: Seen, now: numbe
   }
 }
 
-/** By service, the highest share of any of its tasks. */
+/** The highest usage percentage among each service's tasks, by service id. */
 const highestShares = remembered(
   (tasks: Measured['tasks'], services: ClusterState['services'], nodes: ClusterState['nodes']) => {
     const highest = { cpu: new Map<string, number>(), memory: new Map<string, number>() }
@@ -245,7 +244,7 @@ const highestShares = remembered(
   },
 )
 
-/** Percent that a task uses of its limit, or of all of its node. */
+/** Relative to the task's limit, or to its node's capacity if it has no limit. */
 export function shareOf(
   { cpuLimit }: Pick<Service, 'cpuLimit'>,
   task: TaskFigures,
@@ -261,7 +260,6 @@ export function shareOf(
 const share = (used: number | null, total: number | null): number | null =>
   used === null || !total ? null : (100 * used) / total
 
-/** Whether it is about something that the rule is limited to. */
 export function concerns(
   { only }: AlertRule,
   { link }: Pick<Found, 'link'>,

@@ -1,4 +1,4 @@
-// How often a rule would have fired: on figures by what was recorded of them, on all else by the alerts that were told.
+// Estimates how often a rule would have fired: from recorded metrics for metric rules, otherwise from past alerts.
 import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../../shared/model/alert.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { AlertBook } from './alertBook.ts'
@@ -47,7 +47,7 @@ async function byFigures(
       const total = mostOf(cluster, of, figure, id)
       const read = async (range: 'lately' | 'week'): Promise<Percents> => {
         const { times, [figure]: lines } = await past({ kind: of, id }, range)
-        // Of a service, the first line is all of its tasks together.
+        // For a service, the first series is the total of all its tasks.
         const [whole, ...tasks] = lines
         const rows = of === 'service' && tasks.length > 0 ? tasks : whole === undefined ? [] : [whole]
         const percents = times.map((_, at) => {
@@ -57,7 +57,7 @@ async function byFigures(
         return { times, percents }
       }
       const [lately, week] = await Promise.all([read('lately'), read('week')])
-      // The week is read in longer steps, which hide short peaks: what is known better counts for its last days.
+      // The week has a coarser resolution that hides short peaks, so use the finer data for the most recent days.
       const before = week.times.findLastIndex((at) => at < (lately.times[0] ?? 0)) + 1
       const today = lately.times.findIndex((at) => at > (lately.times.at(-1) ?? 0) - day)
       const count = ({ times, percents }: Percents, from: number, to?: number): number =>
@@ -76,7 +76,7 @@ async function byFigures(
   return {
     day: found.reduce((sum, node) => sum + node.day, 0),
     week: found.reduce((sum, node) => sum + node.week, 0),
-    basis: `averages (1 min for the last 2 days, 15 min before that)${all.length > subjects.length ? ` of the ${mostServices} services that use most now` : ''}`,
+    basis: `averages (1 min for the last 2 days, 15 min before that)${all.length > subjects.length ? ` of the ${mostServices} services with the highest current usage` : ''}`,
     highest:
       highest === undefined || highest.percents.every((percent) => percent === null)
         ? null
@@ -84,7 +84,7 @@ async function byFigures(
   }
 }
 
-/** What 100 % is, in the unit of its chart. */
+/** The value that corresponds to 100%, in the unit of the metric's chart. */
 export function mostOf(
   { state: { nodes, services }, figures }: Pick<Seen, 'state' | 'figures'>,
   of: 'node' | 'service',
@@ -108,7 +108,7 @@ interface Percents {
   readonly percents: ReadonlyArray<number | null>
 }
 
-/** The highest of the finer values in each step that they tell of. */
+/** Replaces each step that has finer samples with their maximum. */
 function withPeaks(
   { times, percents }: Percents,
   finer: Percents,
@@ -122,7 +122,7 @@ function withPeaks(
   return { times: [...times], percents: percents.map((percent, step) => peaks.get(step) ?? percent) }
 }
 
-/** How often evenly spaced values stayed at least `over` for so many minutes. What is not known neither begins nor ends it. */
+/** Counts how often evenly spaced values stayed at or above the threshold for `minutes`. Gaps are ignored. */
 export function firings(
   times: readonly number[],
   values: readonly (number | null)[],
@@ -157,7 +157,7 @@ function byAlerts(
   const { when } = rule
   const waited = new Map(book.settings().rules.map((each) => [each.id, each.minutes]))
   const isAway = new Set(book.settings().rules.flatMap((each) => (each.when.kind === 'away' ? each.id : [])))
-  /** By what they are about: when the last one of it ended. */
+  /** When the last counted alert of each subject ended. */
   const until = new Map<string, number>()
   const count = { day: 0, week: 0 }
   for (const { key, alert } of book.past(
@@ -175,7 +175,7 @@ function byAlerts(
     const end = alert.endedAt === null ? now : Date.parse(alert.endedAt)
     const begun = Date.parse(alert.since) - (waited.get(ruleId) ?? 0) * minute
     const subject = about.join(' ')
-    // Several rules may have told the same.
+    // Several rules may have reported the same problem.
     if (!isMeant || end - begun < rule.minutes * minute || begun < (until.get(subject) ?? 0)) continue
     until.set(subject, end)
     count.week += 1

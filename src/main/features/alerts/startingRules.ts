@@ -1,4 +1,4 @@
-// What is watched for until somebody changes it.
+// The default alert rules. Their names are stored, sent to webhooks and compared in a move to the always-on host.
 import type { AlertRule } from '../../../shared/model/alert.ts'
 
 const rule = (id: string, name: string, when: AlertRule['when'], minutes: number, on = true): AlertRule => ({
@@ -46,5 +46,5 @@ export const startingRules: AlertRule[] = [
   rule('downtime', 'Swarmdeck was down', { kind: 'self', what: 'downtime' }, 0),
 ]
 
-/** Those of the first release: whoever changed its rules has seen these. */
+/** Settings that were saved without an `offered` list already had these rules. */
 export const firstOffered = startingRules.slice(0, 13).map(({ id }) => id)

@@ -1,4 +1,3 @@
-// How long a cluster is in trouble: also from before the program started, and not anew with each way to tell it.
 import { expect, test, vi } from 'vitest'
 import type { Alert } from '../../../shared/model/alert.ts'
 import type { HealthReason } from '../../../shared/model/cluster.ts'
@@ -52,7 +51,7 @@ const glance = (worst: HealthReason | null, part: { link?: LinkState } = {}) => 
   ...part,
 })
 
-test('the book of alerts knows what was there before, and is asked once', () => {
+test('takes the start time from stored alerts, and queries them once per problem', () => {
   const lasting = vi.fn(() => new Map([['rule web crashLooping', { ...alert(before), key: '' }]]))
   const since = troubleSince({ lasting }, () => new Date(now))
   expect(since(glance(about('crashLooping', 'web')))).toBe(before)
@@ -62,7 +61,7 @@ test('the book of alerts knows what was there before, and is asked once', () => 
   expect(since(glance(null))).toBeNull()
 })
 
-test('a cluster out of reach is so since it answered last', () => {
+test('an unreachable cluster is unhealthy since its last response', () => {
   const since = troubleSince({ lasting: () => new Map() })
   const error = { code: 'ssh.unreachable', message: '', hint: '', retryable: true } as const
   const failed: LinkState = { state: 'failed', since: now, lastLiveAt: before, nextTryAt: now, error }

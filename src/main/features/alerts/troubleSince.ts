@@ -1,9 +1,9 @@
-// Since when a cluster is in trouble: the book of alerts knows it from before this program started. It is asked once for each
-// trouble, not for each glance.
+// Determines when a cluster became unhealthy. The alert store also covers the time before this process started.
+// It is queried once per problem, not for every summary.
 import type { LiveGlance } from '../../core/state/health/glance.ts'
 import type { AlertBook } from './alertBook.ts'
 
-/** ISO time; null where the cluster is well, or nobody asked for it. */
+/** An ISO timestamp, or null if the cluster is healthy or has not been connected. */
 export type TroubleSince = (glance: Omit<LiveGlance, 'figures'>) => string | null
 
 export function troubleSince(book: Pick<AlertBook, 'lasting'>, now = () => new Date()): TroubleSince {
@@ -18,7 +18,7 @@ export function troubleSince(book: Pick<AlertBook, 'lasting'>, now = () => new D
     }
     const before = known.get(connectionId)
     if (before?.about === about) return before.since
-    // A service that crashes is told in several ways in turn: what lasts is the trouble with it.
+    // A crashing service cycles through several findings, so match alerts by subject only.
     const told = [...book.lasting(connectionId)].flatMap(([key, { alert }]) => {
       const [, subject, finding] = key.split(' ')
       return subject === about && finding !== undefined ? [alert.since] : []

@@ -9,7 +9,7 @@ const hang = (signal?: AbortSignal) =>
     signal?.addEventListener('abort', () => reject(new Error('aborted')))
   })
 
-it('times out calls and streams to a silent host, and names the host', async () => {
+it('times out calls and streams to an unresponsive host, and names the host', async () => {
   const silent = clientOver(contract, {
     call: (_name, _method, _input, signal) => hang(signal),
     async *listen(_name, _method, _input, signal) {

@@ -1,4 +1,4 @@
-// A Swarmdeck that runs as a service on another machine: its port and its typed methods, through an SSH link of ours.
+// Connects through an SSH tunnel to a Swarmdeck service on another server, and provides a typed client for it.
 import { once } from 'node:events'
 import net from 'node:net'
 import { pipeline } from 'node:stream'
@@ -13,21 +13,21 @@ import { listenNear } from '../forwards/index.ts'
 import { wireOf } from '../../core/platform/socketWire.ts'
 
 export interface FarHost {
-  /** Its host name. */
+  /** The server's hostname. */
   readonly name: string
-  /** The user that it runs as. */
+  /** The user that the service runs as. */
   readonly account: string
-  /** The public SSH key of its account; null where it has none. */
+  /** The account's public SSH key, or null if it has none. */
   readonly key: string | null
-  /** Where its pages are on this machine, with the token. */
+  /** The local, tunneled URL of the host's web UI, including the token. */
   readonly pages: string
   readonly client: Client
-  /** One more wire to it. Errors: `rpc.disconnected` */
+  /** Opens an additional connection. Errors: `rpc.disconnected` */
   wire(): Promise<Wire>
   close(): void
 }
 
-/** Whether a request was cut off, so that it is unknown what the host did with it. */
+/** Whether a request was interrupted, so that its effect on the host is unknown. */
 export const isInterruption = (error: unknown): boolean =>
   error instanceof AppError && ['rpc.disconnected', 'cancelled'].includes(error.code)
 
@@ -69,7 +69,7 @@ export function withDeadline(far: FarHost, timeoutMs: number, signal?: AbortSign
   return { ...far, client }
 }
 
-/** Where `swarmdeck service install` puts things. A unit that was written by hand has the same folder. */
+/** Reads the files that `swarmdeck service install` creates. A manually written unit uses the same folder. */
 const readPlace = `
 set -- /var/lib/swarmdeck /etc/systemd/system/swarmdeck.service
 [ -s "$1/token" ] || exit 0
@@ -82,11 +82,11 @@ echo "name $(uname -n)"
 sed 's/^/key /' "$home/.ssh/id_ed25519.pub" 2>/dev/null || true
 `
 const usualPort = 7780
-/** A host that falls silent is noticed within twice this. */
+/** An unresponsive host is detected within two intervals. */
 const pingMs = 15_000
 const connectMs = 20_000
 
-/** Errors: `ssh.*`, `host.*`; `port.closed` where the service does not run. */
+/** Errors: `ssh.*`, `host.*`, and `port.closed` if the service is not running. */
 export async function reachFarHost(host: Host, signal: AbortSignal): Promise<FarHost> {
   const shell = await host.shell(signal)
   const said = await shell.must(readPlace, { signal, asRoot: true })
@@ -94,7 +94,7 @@ export async function reachFarHost(host: Host, signal: AbortSignal): Promise<Far
   const token = fact('token')
   if (token === '')
     throw new AppError('host.commandFailed', `Swarmdeck is not installed as a service on ${host.address}.`, {
-      hint: 'Run there: sudo swarmdeck service install',
+      hint: 'Run on that server: sudo swarmdeck service install',
     })
   const port = Number(fact('port')) || usualPort
   const connect = async (within: AbortSignal) => {
@@ -106,8 +106,8 @@ export async function reachFarHost(host: Host, signal: AbortSignal): Promise<Far
     ;(await connect(signal)).destroy()
   } catch (cause) {
     if (!(cause instanceof AppError) || cause.code !== 'port.closed') throw cause
-    throw new AppError('port.closed', `Swarmdeck does not run on ${host.address}.`, {
-      hint: 'Run there: sudo systemctl start swarmdeck',
+    throw new AppError('port.closed', `Swarmdeck is not running on ${host.address}.`, {
+      hint: 'Run on that server: sudo systemctl start swarmdeck',
       cause,
     })
   }
@@ -143,7 +143,7 @@ export async function reachFarHost(host: Host, signal: AbortSignal): Promise<Far
       client: createClient(contract, await openWire(signal)),
       wire: () =>
         openWire(AbortSignal.timeout(connectMs)).catch((cause: unknown) => {
-          throw new AppError('rpc.disconnected', `Swarmdeck on ${host.address} does not answer.`, { cause })
+          throw new AppError('rpc.disconnected', `Swarmdeck on ${host.address} is not responding.`, { cause })
         }),
       close,
     }
@@ -151,7 +151,7 @@ export async function reachFarHost(host: Host, signal: AbortSignal): Promise<Far
     close()
     if (signal.aborted) throw signal.reason
     throw new AppError('port.closed', `Swarmdeck on ${host.address} does not accept its own token.`, {
-      hint: 'Run there: sudo systemctl restart swarmdeck',
+      hint: 'Run on that server: sudo systemctl restart swarmdeck',
       cause,
     })
   }

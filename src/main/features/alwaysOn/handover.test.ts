@@ -133,7 +133,7 @@ describe('alert channels', () => {
     )
   })
 
-  it('are missed in the plan if nobody would be notified', async () => {
+  it('are flagged as missing in the plan if nobody would be notified', async () => {
     const { client } = (await setUp()).desktop
     for (const { id } of (await client.alerts.rules()).channels) await client.alerts.removeChannel({ id })
     expect(await client.alwaysOn.plan()).toMatchObject([{ channels: [], notifies: false }])
@@ -232,7 +232,7 @@ describe('an unresolved move', () => {
       expect([here.rules[name], there.rules[name]].filter((on) => on !== undefined)).toEqual([true])
   })
 
-  it('is given up once the host is forgotten and the rules are on again', async () => {
+  it('is abandoned once the host is forgotten and the rules are enabled again', async () => {
     const { desktop, state, moveAlerts } = await interrupt('alwaysOn.takeRule before 1')
     await desktop.client.alwaysOn.detach()
     await advance(80)

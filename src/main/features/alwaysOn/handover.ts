@@ -1,5 +1,6 @@
-// Hands rules to the always-on host so that none runs in two places and none is lost: journal, turn off here, send, read back by
-// id, remove here. Once the journal is written, a request may have arrived, so only the host's response can decide the outcome.
+// Hands rules over to the always-on host so that no rule runs twice or gets lost. The steps are: write the journal,
+// disable the rules locally, send them, read them back by id, and remove them locally. Once the journal is written,
+// a request may have arrived, so only the host's response can decide the outcome.
 import { z } from 'zod'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -96,7 +97,7 @@ export class Handovers {
     this.#deps = deps
   }
 
-  /** Can be canceled through `far` until the journal is written. */
+  /** Can be canceled through `remoteHost` until the journal is written. */
   async start(
     operationId: string,
     far: FarHost,
@@ -159,7 +160,7 @@ export class Handovers {
     })
   }
 
-  /** What is unresolved in a cluster, as a sentence without a period. Null if nothing is. */
+  /** Describes a cluster's unfinished handover as a sentence without a period. Null if there is none. */
   describe(connectionId: string): string | null {
     const state = this.#all().find((each) => each.connectionId === connectionId)?.state
     if (state === undefined) return null
@@ -233,7 +234,8 @@ export class Handovers {
       const moved = rules.export(id)
       // A rule that is on again was kept here by the user, or the process died before turning it off.
       if (moved === null || moved.rule.on || (before.byId.has(id) && !replaces)) continue
-      if (rules.isRunning(id)) refusals.set(id, 'It is running. Move again when it has finished.')
+      if (rules.isRunning(id))
+        refusals.set(id, 'It is currently running. Repeat the move when it has finished.')
       else if (twinId === undefined) {
         const actions = renameDestinations(moved.rule, state.destinations)
         const rule = { ...moved.rule, connectionId: remoteId, on: wasOn, actions }
@@ -280,7 +282,7 @@ export class Handovers {
   }
 }
 
-/** Equal for rules that do the same, whatever their names are and whatever they remember. */
+/** A key that is equal for rules with the same trigger and actions, ignoring their names and remembered state. */
 const describeWork = ({ when, actions }: AutomationRule): string =>
   stable([
     when,

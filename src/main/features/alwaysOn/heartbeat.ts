@@ -93,7 +93,7 @@ export class Heartbeats {
           throw new AppError('engine.notFound', 'No heartbeat is set.', { hint: 'Set its URL first.' })
         if (result.last?.error)
           throw new AppError('alert.undelivered', result.last.error, {
-            hint: 'Check the URL, and that this machine can reach it.',
+            hint: 'Check the URL, and that this computer can reach it.',
           })
         return result
       },

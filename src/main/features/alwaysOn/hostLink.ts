@@ -1,4 +1,4 @@
-// The chosen always-on host, and the one SSH connection to it. The connection opens on first use and again after a failure.
+// The configured always-on host and its SSH connection, which opens on first use and reopens after a failure.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { AlwaysOnHost } from '../../../shared/model/alwaysOn.ts'
@@ -51,10 +51,12 @@ export class HostLink {
   require(): Chosen {
     const chosen = this.chosen()
     if (chosen !== null) return chosen
-    throw new AppError('engine.notFound', 'No always-on host is chosen.', { hint: 'Choose one in Settings.' })
+    throw new AppError('engine.notFound', 'No always-on host is configured.', {
+      hint: 'Choose one in Settings.',
+    })
   }
 
-  /** Runs `task` a second time if an open connection turns out to be broken. Errors: those of `require` and `connect`. */
+  /** Runs `task` a second time if an open connection turns out to be broken. Errors: see `require` and `connect`. */
   async use<T>(task: (far: FarHost) => Promise<T>): Promise<T> {
     for (let isRetry = false; ; isRetry = true) {
       if (this.#isDisposed) throw shuttingDown()
@@ -86,7 +88,7 @@ export class HostLink {
     if (version === own) return far
     throw new AppError(
       'host.otherVersion',
-      `${far.name} runs Swarmdeck ${version}, this computer runs ${own}.`,
+      `${far.name} runs Swarmdeck ${version}, but this computer runs ${own}.`,
     )
   }
 
@@ -99,7 +101,7 @@ export class HostLink {
     } catch (error) {
       await host.close()
       if (!signal.aborted) throw error
-      throw new AppError('timeout', `${host.address} does not answer.`, { cause: error })
+      throw new AppError('timeout', `${host.address} is not responding.`, { cause: error })
     }
   }
 

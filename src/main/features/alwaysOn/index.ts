@@ -56,7 +56,7 @@ export function createAlwaysOnFeature(
   const resumedAt = new Map<string, number>()
 
   const wireTo = async (name: string) => {
-    // Pages fit only the methods of their own version.
+    // The UI works only with the API of its own version.
     if (link.chosen()?.name === name)
       return link.use(async (far) => (await link.requireSameVersion(far)).wire())
     throw new AppError('engine.notFound', `${name} is no longer the always-on host.`, {

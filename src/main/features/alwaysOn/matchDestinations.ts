@@ -1,4 +1,4 @@
-// Finds the always-on host's equivalent of each backup destination. Names prove nothing, so locations are compared.
+// Finds the always-on host's equivalent of each backup destination. It compares locations, because names can differ or clash.
 import { stable } from '../../../shared/util/json.ts'
 import type { BackupDestination, BackupPlace } from '../../../shared/model/backupDestination.ts'
 

@@ -177,13 +177,16 @@ describe('moving a cluster', () => {
     expect([(await rulesOf(here)).length, (await rulesOf(host)).length]).toEqual([1, 0])
   })
 
-  it.each([true, false])('leaves exactly one active rule if the host has a twin with on=%s', async (on) => {
-    await addRule(host, on)
-    await addRule(here)
-    expect(await move()).toEqual([])
-    expect((await rulesOf(host)).filter((rule) => rule.on)).toHaveLength(1)
-    expect(await rulesOf(here)).toEqual([])
-  })
+  it.each([true, false])(
+    'leaves exactly one active rule if the host has a duplicate with on=%s',
+    async (on) => {
+      await addRule(host, on)
+      await addRule(here)
+      expect(await move()).toEqual([])
+      expect((await rulesOf(host)).filter((rule) => rule.on)).toHaveLength(1)
+      expect(await rulesOf(here)).toEqual([])
+    },
+  )
 
   it('keeps a rule enabled here if the host refuses it', async () => {
     const { id } = await addRule(here)
@@ -213,7 +216,7 @@ describe('moving a cluster', () => {
     expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[{ on: true }], []])
   })
 
-  it('takes along the state and the runs of a rule, but not its token', async () => {
+  it('moves the state and runs of a rule, but not its token', async () => {
     const book = automationBook(core.store.database)
     const rule = { ...(await addRule(here)), tokenId: 'token-of-this-computer' }
     const due = new Date('2026-01-01T03:00:00Z')
@@ -231,7 +234,7 @@ describe('moving a cluster', () => {
   })
 
   it.each([false, true])(
-    'takes along the images that were rolled back; the host has a twin: %s',
+    'moves the list of rolled-back images; the host has a duplicate: %s',
     async (hasTwin) => {
       const add = ({ client, connection }: Side, image: string, except: string[]) =>
         client.automation.add({
@@ -251,12 +254,20 @@ describe('moving a cluster', () => {
     },
   )
 
-  it.each([true, false])('leaves a rule active that both have, and that is on only here: %s', async (on) => {
-    const rule = await addRule(here, on)
-    await host.client.automation.add({ ...rule, keepId: rule.id, connectionId: host.connection.id, on: !on })
-    expect(await move()).toEqual([])
-    expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[], [{ id: rule.id, on: true }]])
-  })
+  it.each([true, false])(
+    'keeps a rule enabled if both sides have it and only one has it on; on locally: %s',
+    async (on) => {
+      const rule = await addRule(here, on)
+      await host.client.automation.add({
+        ...rule,
+        keepId: rule.id,
+        connectionId: host.connection.id,
+        on: !on,
+      })
+      expect(await move()).toEqual([])
+      expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[], [{ id: rule.id, on: true }]])
+    },
+  )
 
   it('keeps a rule here that a custom alert about the host triggers', async () => {
     const { client, connection } = here

@@ -19,7 +19,6 @@ export interface MoveParts extends PlanDeps {
 }
 
 const REQUEST_TIMEOUT_MS = 60_000
-/** Repositories that the host is asked to read at the same time. */
 const atOnce = 4
 
 export interface Move {
@@ -42,7 +41,7 @@ export async function prepareMove(
     connection.swarmId ??
     (await own.connections.test({ id: connection.id }, { signal: options.signal })).swarmId
   if (swarmId === null)
-    throw new AppError('input.invalid', `${connection.name} does not lead to a swarm manager.`, {
+    throw new AppError('input.invalid', `${connection.name} is not connected to a swarm manager.`, {
       hint: 'Connect to a manager, then move again.',
     })
   const planning = withDeadline(host, REQUEST_TIMEOUT_MS, options.signal)
@@ -72,7 +71,7 @@ export async function prepareMove(
           if (isInterruption(cause)) throw cause
           throw new AppError(
             'connection.notConnected',
-            `${far.name} cannot reach it: ${errorMessage(cause)}`,
+            `${far.name} cannot reach the cluster: ${errorMessage(cause)}`,
             {
               hint: `Correct the connection on ${far.name}, then move again.`,
               cause,
@@ -81,7 +80,7 @@ export async function prepareMove(
         },
       )
       if (tested.swarmId !== swarmId)
-        throw new AppError('engine.conflict', `From ${far.name}, this address leads to another swarm.`, {
+        throw new AppError('engine.conflict', `From ${far.name}, this address points to another swarm.`, {
           hint: 'Use a manager address that both machines share.',
         })
     }

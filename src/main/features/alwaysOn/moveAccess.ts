@@ -18,7 +18,7 @@ import type { StackParts } from './moveStacks.ts'
 export type AccessDeps = Pick<Core, 'linkDeps' | 'openHost' | 'nodeLinks'> &
   Pick<StackParts, 'store' | 'clusters'>
 
-/** Adds a line to the keys that a login accepts, once. */
+/** Appends a key to the user's authorized_keys, unless it is already there. */
 const acceptKey = `
 umask 077
 key=$(cat)
@@ -41,7 +41,7 @@ export async function remotePlace(
   return { ...place, endpoint: farEndpoint(place.endpoint, way, secrets) }
 }
 
-/** The host tries it before it keeps it. Its SSH key is not added there: it has to be accepted already. */
+/** The host tests the destination before saving it. An SSH destination must already accept the host's key. */
 export async function addDestination(
   { destination: { name, place, encrypted }, remoteName }: DestinationMatch,
   far: FarHost,
@@ -51,7 +51,7 @@ export async function addDestination(
   const owner = owners.destination(name)
   const passphrase = secrets.one(owners.destinationPassphrase(name)) ?? undefined
   if (encrypted && passphrase === undefined)
-    throw new AppError('input.invalid', 'Its passphrase is not known here.')
+    throw new AppError('input.invalid', 'Its passphrase is not stored on this computer.')
   const draft = { name: remoteName, place, passphrase, isNew: true }
   const there =
     place.kind === 'ssh'
@@ -60,10 +60,10 @@ export async function addDestination(
   await trusting(() => far.client.backups.saveDestination({ ...draft, ...there }), far, parts)
 }
 
-/** With a key of this computer, which the host does not get: it has one of its own. */
+/** This computer's private keys are never copied, because the host has its own key. */
 export const isByKey = ({ kind }: SshAuth): boolean => kind === 'auto' || kind === 'agent' || kind === 'key'
 
-/** The same way without what only this computer knows: its aliases and its keys. */
+/** The same route, without this computer's SSH aliases and keys. */
 export function farEndpoint(
   endpoint: SshEndpoint,
   way: readonly WayHop[],
@@ -92,7 +92,7 @@ const unknownKey = z.object({
   key: z.string(),
 })
 
-/** Lets the host trust a machine's key that it does not know, where this computer knows it. */
+/** Makes the always-on host trust an unknown SSH host key if this computer already trusts it. */
 async function trustKnown(error: unknown, far: FarHost, { linkDeps }: AccessDeps): Promise<boolean> {
   if (!(error instanceof AppError) || error.code !== 'ssh.hostKeyUnknown') return false
   const { data: at } = unknownKey.safeParse(error.details)
@@ -105,7 +105,7 @@ async function trustKnown(error: unknown, far: FarHost, { linkDeps }: AccessDeps
   return true
 }
 
-/** Tries a way from there, one unknown host key after the other. */
+/** Retries `attempt` after each unknown SSH host key along the route that can be trusted. */
 export async function trusting<T>(attempt: () => Promise<T>, far: FarHost, parts: AccessDeps): Promise<T> {
   for (;;) {
     try {
@@ -116,7 +116,7 @@ export async function trusting<T>(attempt: () => Promise<T>, far: FarHost, parts
   }
 }
 
-/** Other nodes have host keys of their own. What is not known here either is asked for on the Nodes page there. */
+/** Trusts the SSH host keys of the other nodes. The user confirms any remaining keys on the host's Nodes page. */
 export async function trustNodes(
   connectionId: string,
   far: FarHost,
@@ -137,13 +137,13 @@ export async function trustNodes(
     const trusted = await Promise.all(failed.map((error) => trustKnown(AppError.fromData(error), far, parts)))
     if (trusted.includes(true)) await test()
   } catch (error) {
-    parts.linkDeps.log('info', 'The links to nodes could not be tested on the always-on host', {
+    parts.linkDeps.log('info', 'The node connections could not be tested on the always-on host', {
       error: String(error),
     })
   }
 }
 
-/** Adds the key of the host to each login on the way, and on all nodes. @returns where that did not work */
+/** Authorizes the host's public key on each hop of the route and on all nodes. Returns a message for each failure. */
 export async function letIn(
   { id, endpoint }: Connection,
   way: readonly WayHop[],
@@ -158,7 +158,7 @@ export async function letIn(
   }
   const onWay = way.flatMap(({ hop, index }, at) => {
     if (!isByKey(hop.auth)) return []
-    // Those of the configuration find their own way there.
+    // Hops from the SSH config resolve their own jump hosts.
     const before = way.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
     const jump = index > endpoint.jump.length ? [] : before.map((each) => each.hop)
     const known = [index, ...before.map((each) => each.index)].map((each) => secrets.hops[each] ?? null)
@@ -190,6 +190,6 @@ export async function letIn(
     ),
   )
   const missed =
-    picture === null ? [`Its nodes are out of reach: they do not accept the key of ${name} yet`] : []
+    picture === null ? [`The nodes are unreachable, so the key of ${name} has not been added to them`] : []
   return [...tried.flat(), ...missed]
 }

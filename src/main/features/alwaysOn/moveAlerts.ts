@@ -14,7 +14,6 @@ import type { Heartbeats } from './heartbeat.ts'
 import { isLoopbackUrl } from './matchDestinations.ts'
 
 export interface AlertDeps extends Pick<Core, 'store' | 'deps'> {
-  /** This process. */
   readonly own: Client
   readonly heartbeat: Pick<Heartbeats, 'url'>
 }
@@ -59,7 +58,7 @@ export async function planAlerts(
         ? 'it runs a command on this computer'
         : url === null
           ? 'its URL was not saved'
-          : 'its URL leads to this computer'
+          : 'its URL points to this computer'
     localChannels.push({ name: channel.name, why })
     return []
   })

@@ -13,7 +13,6 @@ import { isByKey, remotePlace, type AccessDeps } from './moveAccess.ts'
 
 export type PlanDeps = StackParts & AlertDeps & AccessDeps
 
-/** Of these destinations, those that the rule uses. */
 export const usedBy = ({ actions }: AutomationState, all: readonly DestinationMatch[]): DestinationMatch[] =>
   all.filter(({ destination: { name } }) =>
     actions.some((each) => 'destination' in each && each.destination === name),
@@ -31,14 +30,14 @@ export const followedBy = ({ actions }: AutomationState): string[] =>
 
 interface Planned {
   readonly plan: AlwaysOnMove
-  /** The target last; empty where it does not lead over SSH. */
+  /** The SSH hops, with the target last. Empty if the connection does not use SSH. */
   readonly way: readonly WayHop[]
   readonly rules: readonly AutomationState[]
   readonly alerts: AlertPlan
   readonly stacks: PlannedStacks
   readonly followsLabels: boolean
   readonly destinations: readonly DestinationMatch[]
-  /** The same cluster there. */
+  /** The host's connection to the same cluster. */
   readonly there: Connection | undefined
 }
 
@@ -90,16 +89,16 @@ export async function planMove(
   const byKey = way.filter(({ hop }) => isByKey(hop.auth))
   const obstacle = (): string | null => {
     if (known !== undefined) return null
-    if (endpoint.kind === 'demo') return 'It runs inside this program'
-    if (endpoint.kind !== 'ssh') return `It is reached from this computer only (${addressOf(endpoint)})`
+    if (endpoint.kind === 'demo') return 'The demo runs inside this Swarmdeck process'
+    if (endpoint.kind !== 'ssh') return `It is reachable only from this computer (${addressOf(endpoint)})`
     if (way.some(({ proxyCommand }) => proxyCommand !== null))
-      return 'It is reached through a ProxyCommand of this computer'
+      return 'It connects through a ProxyCommand on this computer'
     if (way.some(({ hop, index }) => hop.auth.kind === 'password' && (secrets.hops[index] ?? null) === null))
-      return 'Its password is not known here: connect it first'
+      return 'Its password is not stored on this computer. Connect to it first'
     if (byKey.length > 0 && connection.readOnly)
-      return `It is read-only: the SSH key of ${far.name} is not added to its logins`
+      return `It is read-only, so the SSH key of ${far.name} cannot be added to its servers`
     return byKey.length > 0 && far.key === null
-      ? `${far.name} has no SSH key: install the service there again`
+      ? `${far.name} has no SSH key. Reinstall the service there`
       : null
   }
   const plan = {

@@ -1,4 +1,4 @@
-// What stacks, apps and image rules need on the always-on host: revisions, and the saved Git and registry logins.
+// Copies the revisions and the Git and registry credentials that stacks, apps and image rules need on the host.
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { CarriedRevision } from '../../../shared/model/alwaysOn.ts'
@@ -26,14 +26,14 @@ export interface PlannedStacks {
   readonly newest: ReadonlyMap<string, KeptRevision>
   /** The repository that each stack follows. After a rollback, it can differ from that of the newest revision. */
   readonly repositories: ReadonlyMap<string, string>
-  /** Stacks with revisions that are newer than the host's, and when its newest one began. */
+  /** Stacks with newer revisions than the host has, mapped to the start time of the host's newest revision. */
   readonly ahead: ReadonlyMap<string, string>
-  /** Servers with a login here and none there. */
+  /** Servers whose credentials are stored locally but not on the host. */
   readonly gitLogins: readonly string[]
   readonly registryLogins: readonly string[]
 }
 
-/** @param rules of the cluster, here and there */
+/** @param rules the cluster's local and remote rules */
 export async function planStacks(
   { id, swarmId = '' }: Connection,
   rules: readonly AutomationState[],
@@ -84,11 +84,11 @@ export async function planStacks(
   }
 }
 
-/** Oldest first. How a running deploy ends is known only here. */
+/** Oldest first. Skips running deploys, because only this process will learn their outcome. */
 const endedSince = (history: readonly KeptRevision[], since: string): KeptRevision[] =>
   history.filter(({ revision }) => revision.at > since && revision.outcome !== 'running').toReversed()
 
-/** Why no other machine can follow the branch of this stack, and what to do; null where one can. */
+/** Why another machine cannot follow this stack's branch, with a remedy. Null if it can. */
 export function whyNotFollowed(stack: string, { newest, repositories }: PlannedStacks): string | null {
   const kept = newest.get(stack)
   const url = repositories.get(stack)
@@ -96,11 +96,11 @@ export function whyNotFollowed(stack: string, { newest, repositories }: PlannedS
   if (isLocalRepository(url))
     return `${url} is a folder on this computer. Push it to a Git server, deploy ${stack} from there, and move again.`
   return kept?.revision.outcome === 'running'
-    ? `${stack} is being deployed. Move again when that has ended.`
+    ? `${stack} is being deployed. Repeat the move when the deploy has finished.`
     : null
 }
 
-/** Logins first: the host's rules may use a revision at once. @returns why a stack did not arrive, by its name */
+/** Copies credentials first, because the host's rules may use a revision immediately. Returns errors by stack name. */
 export async function moveStacks(
   { swarmId, ahead, gitLogins, registryLogins }: PlannedStacks,
   connectionId: string,
@@ -133,7 +133,7 @@ export async function moveStacks(
 /** Leaves room for the rest of the call. */
 const mostBytes = maxClientFrameLength - 4096
 
-/** A frame that is too long would close the link. */
+/** An oversized frame would close the connection. */
 function inFrames(all: readonly CarriedRevision[]): CarriedRevision[][] {
   const frames: CarriedRevision[][] = []
   let room = 0
@@ -153,7 +153,7 @@ function inFrames(all: readonly CarriedRevision[]): CarriedRevision[][] {
   return frames
 }
 
-/** Asks the host to read the repository of a stack. @returns why it cannot, and what to do; null where it can */
+/** Has the host read a stack's repository. Returns the error with a remedy, or null on success. */
 export async function whyNotRead(
   stack: string,
   { repositories }: PlannedStacks,
@@ -165,10 +165,11 @@ export async function whyNotRead(
     return null
   } catch (error) {
     if (!(error instanceof AppError) || !error.code.startsWith('git.')) throw error
-    if (error.code === 'git.missing') return `${name} has no git. Install it there, and move again.`
+    if (error.code === 'git.missing')
+      return `Git is not installed on ${name}. Install it, then repeat the move.`
     const why = `${name} cannot read the repository: ${error.message}`
     if (error.code === 'git.loginNeeded')
-      return `${why} Switch to ${name}, enter a login for it under New stack, and move again.`
+      return `${why} Switch to ${name}, enter the repository's credentials under New stack, then repeat the move.`
     const test = `sudo -Hu ${shellQuote(account)} git ls-remote ${shellQuote(shown(url))}`
     return /^(?:https?|git):/i.test(url.trim())
       ? `${why} Move again once this works on ${name}:\n${test}`

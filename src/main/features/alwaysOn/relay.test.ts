@@ -1,4 +1,3 @@
-// A page's wire through this program to another one.
 import { expect, it, onTestFinished } from 'vitest'
 import { memoryWirePair } from '../../../testing/shared/memoryWire.ts'
 import { Relay } from './relay.ts'
@@ -13,7 +12,7 @@ async function carried() {
   return { relay, far, items, stop, id: String(value.id) }
 }
 
-it('carries frames both ways in order, also the last ones before the host goes', async () => {
+it('relays frames in order in both directions, including the last ones before the host disconnects', async () => {
   const { relay, far, items, id } = await carried()
   far.onMessage((frame) => far.send(`re ${frame}`))
   relay.send(id, '1')
@@ -25,7 +24,7 @@ it('carries frames both ways in order, also the last ones before the host goes',
   expect(() => relay.send(id, '3')).toThrow('is closed')
 })
 
-it('closes the wire to the host when the page goes', async () => {
+it('closes the connection to the host when the UI disconnects', async () => {
   const { far, items, stop } = await carried()
   const next = items.next()
   stop.abort()

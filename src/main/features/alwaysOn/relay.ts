@@ -1,4 +1,4 @@
-// Carries the wires of pages to the always-on host and back. Frames pass unread: the host checks them as it checks any page's.
+// Relays RPC frames between the UI and the always-on host without parsing them. The host validates them itself.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Relayed } from '../../../shared/model/alwaysOn.ts'
@@ -9,8 +9,8 @@ export class Relay {
   readonly #wires = new Map<string, Wire>()
 
   /**
-   * Its id, then what the host sends, until either end closes. What waits here is limited: the host sends only what the page has
-   * asked for or given credit for.
+   * Yields the connection id, then the host's frames until either side closes. The buffer is bounded, because the
+   * host sends only responses and stream items for which the UI has granted credit.
    */
   async *carry(open: () => Promise<Wire>, signal: AbortSignal): AsyncGenerator<Relayed> {
     const wire = await open()
@@ -36,7 +36,7 @@ export class Relay {
   send(id: string, frame: string): void {
     const wire = this.#wires.get(id)
     if (wire === undefined)
-      throw new AppError('rpc.disconnected', 'The link to the always-on host is closed.')
+      throw new AppError('rpc.disconnected', 'The connection to the always-on host is closed.')
     wire.send(frame)
   }
 }

@@ -1,4 +1,4 @@
-// The host's side of a move: stores the rules, revisions and logins that it receives. The audit log gets names, never values.
+// The host's side of a move: stores the rules, revisions and credentials that it receives. The audit log gets names, never values.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { counted } from '../../core/actions/consequence.ts'
@@ -74,7 +74,7 @@ export function takeHandlers({
     },
     takeRegistryLogin: async ({ server, username, secret }, { caller }) => {
       if (await adoptLogin(server, username, secret))
-        record(caller, null, server, `login of ${username} moved here`)
+        record(caller, null, server, `credentials of ${username} moved here`)
     },
   }
 }

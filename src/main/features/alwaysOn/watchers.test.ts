@@ -223,7 +223,7 @@ describe('a start after downtime', () => {
   it.each([
     ['a killed server', {}, 'kill', 30, true],
     ['a service that was shut down', service, 'stop', 30, true],
-    ['a server that was stopped by hand', {}, 'stop', 30, false],
+    ['a server that was stopped manually', {}, 'stop', 30, false],
     ['a quick restart', service, 'kill', 1, false],
     ['a killed desktop app', { host: 'desktop' }, 'kill', 30, false],
   ] as const)('of %s', async (_, deps, how, minutes, isReported) => {

@@ -1,4 +1,4 @@
-// Notices that Swarmdeck is not running: on the always-on host now, or on this machine before the current start.
+// Detects Swarmdeck outages: a current one on the always-on host, or a local one before this process started.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -40,7 +40,7 @@ export class HostWatch {
     this.#checkedAt = -Infinity
   }
 
-  /** After a sleep, earlier results say nothing, except that a login is refused. */
+  /** Earlier results are stale after a sleep, except for a rejected login. */
   wake(): void {
     if (!this.#isLoginRefused()) this.reset()
   }

@@ -1,4 +1,4 @@
-// Rules over a real database: what runs when, once, and what is left of it.
+// Rule scheduling and run history, on a real database.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -69,7 +69,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** As one run of the program has it. */
+/** Simulates a new Swarmdeck process on the same database. */
 function program(): Automation {
   book = automationBook(store.database)
   return new Automation({
@@ -111,7 +111,6 @@ function program(): Automation {
   })
 }
 
-/** Adds a rule that is due so many milliseconds ago. */
 function due(automation: Automation, draft: AutomationDraft = nightly, ago = 0): string {
   const { id, ...rule } = automation.rules.add(draft, caller)
   book.save({ ...rule, id }, new Date(Date.now() - ago))
@@ -120,7 +119,7 @@ function due(automation: Automation, draft: AutomationDraft = nightly, ago = 0):
 const outcomes = (): string[] => book.runs('c1', 10).map(({ outcome }) => outcome)
 
 describe('a rule on a schedule', () => {
-  it('runs once when it is due, and keeps what came of it', async () => {
+  it('runs once when it is due, and records the result', async () => {
     const automation = program()
     const id = due(automation)
     automation.check(new Date())
@@ -137,7 +136,7 @@ describe('a rule on a schedule', () => {
     })
   })
 
-  it('is not begun again by the next program where one was killed in the middle', () => {
+  it('is not repeated by the next process after a crash during the run', () => {
     const automation = program()
     due(automation)
     automation.check(new Date())
@@ -146,7 +145,7 @@ describe('a rule on a schedule', () => {
     expect(book.runs('c1', 10)).toMatchObject([{ outcome: 'failed', code: 'interrupted' }])
   })
 
-  it('that was missed is made up for once, or only noted', () => {
+  it('catches up once on missed runs, or only records them', () => {
     const automation = program()
     due(automation, nightly, 3 * 24 * 3_600_000)
     due(automation, { ...nightly, when: { ...atThree, catchUp: false } }, 3_600_000)
@@ -156,7 +155,7 @@ describe('a rule on a schedule', () => {
     expect(outcomes().sort()).toEqual(['missed', 'running'])
   })
 
-  it('says why its job does not start, until it does', () => {
+  it('reports why its job is stalled until the job starts', () => {
     const automation = program()
     const id = due(automation)
     automation.check(new Date())
@@ -168,7 +167,7 @@ describe('a rule on a schedule', () => {
     expect(book.find(id)?.rule.problem).toBeNull()
   })
 
-  it('waits for a cluster that is out of reach', () => {
+  it('waits for an unreachable cluster', () => {
     const automation = program()
     const id = due(automation)
     isLive = false
@@ -184,7 +183,7 @@ describe('a rule on a schedule', () => {
   it.each([
     ['skip', ['skipped', 'running'], 1],
     ['wait', ['running', 'done'], 2],
-  ] as const)('does not run beside itself: %s', async (overlap, then, times) => {
+  ] as const)('never overlaps with its previous run: %s', async (overlap, then, times) => {
     const automation = program()
     const id = due(automation, { ...nightly, overlap })
     automation.check(new Date())
@@ -204,9 +203,9 @@ describe('a rule on a schedule', () => {
   })
 
   it.each([
-    ['an hour less', '2026-03-28T23:00Z'],
-    ['an hour twice', '2026-10-24T23:00Z'],
-  ])('runs once in the night that has %s', (_, from) => {
+    ['skips an hour', '2026-03-28T23:00Z'],
+    ['repeats an hour', '2026-10-24T23:00Z'],
+  ])('runs once on the night when the clock %s', (_, from) => {
     const automation = program()
     const when = { ...atThree, cron: '30 2 * * *', timeZone: 'Europe/Berlin' }
     vi.useFakeTimers({ toFake: ['Date'], now: new Date(from) })
@@ -219,7 +218,7 @@ describe('a rule on a schedule', () => {
     expect(outcomes()).toEqual(['running'])
   })
 
-  it('follows a clock that is put right, and does not run twice where it goes back by moments', () => {
+  it('follows a corrected clock, and does not run twice if the clock goes back slightly', () => {
     const automation = program()
     const id = due(automation)
     const now = new Date()
@@ -234,7 +233,7 @@ describe('a rule on a schedule', () => {
   })
 })
 
-it('a rule that waits for an alert runs when that begins, for the nodes that it is about', async () => {
+it('an alert-triggered rule runs when the alert fires, on the affected nodes', async () => {
   const automation = program()
   const freeSpace = action.parse({ kind: 'image.prune', nodes: ['*'] })
   const when = { kind: 'alert', rule: 'disk' } as const
@@ -250,14 +249,14 @@ it('a rule that waits for an alert runs when that begins, for the nodes that it 
   automation.check(new Date())
   expect(book.latest(id)).toMatchObject({ why: 'n2 is full; 1 more alert', outcome: 'running' })
   expect(begun).toEqual([{ ...freeSpace, nodes: ['n2', 'n3'] }])
-  // One that begins meanwhile has its turn.
+  // An alert that fires during a run is handled afterward.
   full('n4')
   automation.check(new Date())
   end({})
   await eventually(() => expect(outcomes()).toEqual(['done']))
   automation.check(new Date())
   expect(begun.at(-1)).toEqual({ ...freeSpace, nodes: ['n4'] })
-  // Also where the program is killed before that, and where the clock was put back.
+  // The same holds if the process is killed first, or if the clock was set back.
   full('n5', Date.now() - 3_600_000)
   automation.check(new Date())
   const next = program()
@@ -269,7 +268,7 @@ it('a rule that waits for an alert runs when that begins, for the nodes that it 
   expect(begun).toHaveLength(3)
 })
 
-it('replicas follow the load, once for each measurement, as far as nodes have room', async () => {
+it('scales by load once per measurement, within the capacity of the nodes', async () => {
   const automation = program()
   const scale: Action = { kind: 'service.scale', service: 'web', replicas: 2 }
   const when = { kind: 'load', figure: 'cpu', target: 50, min: 2, max: 10 } as const
@@ -287,7 +286,7 @@ it('replicas follow the load, once for each measurement, as far as nodes have ro
   automation.check(new Date())
   automation.check(new Date())
   expect(begun).toEqual([{ ...scale, replicas: 4, from: 2 }])
-  expect(book.latest(id)).toMatchObject({ why: 'CPU at 100 %' })
+  expect(book.latest(id)).toMatchObject({ why: 'CPU at 100%' })
   expect(() => automation.runNow(id)).toThrow('runs only when the load changes')
   end({})
   await eventually(() => expect(book.isRunning(id)).toBe(false))
@@ -315,7 +314,7 @@ it('replicas follow the load, once for each measurement, as far as nodes have ro
   expect(book.find(id)?.rule.problem?.code).toBe('serviceMissing')
 })
 
-it('labels of services make rules while that is on, and change and remove them', () => {
+it('creates, updates and removes rules from service labels while that is enabled', () => {
   const automation = program()
   const when = { kind: 'load', figure: 'cpu', target: 60, min: 2, max: 5 } as const
   const names = (): string[] => book.rules('c1').map(({ rule }) => rule.name)
@@ -340,7 +339,7 @@ it('labels of services make rules while that is on, and change and remove them',
   expect(names()).toEqual(['Mine'])
 })
 
-it('a rule that runs once goes when it has succeeded', async () => {
+it('a one-time rule is removed after it succeeds', async () => {
   const automation = program()
   const id = due(automation, { ...nightly, when: { ...atThree, once: true } })
   automation.check(new Date())
@@ -351,7 +350,7 @@ it('a rule that runs once goes when it has succeeded', async () => {
   await eventually(() => expect(book.find(id)).toBeNull())
 })
 
-it('a failure is told until the next run succeeds', async () => {
+it('a failure is reported until the next run succeeds', async () => {
   const automation = program()
   const id = due(automation)
   automation.check(new Date())
@@ -366,14 +365,14 @@ it('a failure is told until the next run succeeds', async () => {
   expect(automation.failures('c1')).toEqual([])
 })
 
-it('what holds a secret, or makes sense only once, is no rule', () => {
+it('rejects an action that cannot be repeated', () => {
   const automation = program()
   expect(() =>
     automation.rules.add({ ...nightly, actions: [{ kind: 'service.remove', service: 'web' }] }, caller),
   ).toThrow('cannot run automatically')
 })
 
-it('an image rule saves the image that its service has, and keeps it over an edit', () => {
+it('an image rule saves the current image of its service, and keeps it after an edit', () => {
   const { rules } = program()
   const update = action.parse({ kind: 'service.image', service: 'web', image: 'web:1.0' })
   const { id } = rules.add({ ...nightly, actions: [update] }, caller)

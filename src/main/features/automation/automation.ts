@@ -106,7 +106,7 @@ export class Automation {
         hint: 'Scale the service manually to change it now.',
       })
     if (this.#runner.isBusy(rule)) throw new AppError('engine.conflict', `${rule.name} is still running.`)
-    this.#runner.start(rule, { trigger: 'manual', why: 'by hand' }, nextAt)
+    this.#runner.start(rule, { trigger: 'manual', why: 'started manually' }, nextAt)
     const [run] = this.#deps.book.runsOf([id], 1)
     if (run === undefined) throw new AppError('store.failed', 'The run was not saved.')
     return run

@@ -1,4 +1,4 @@
-// Rules and their runs in the database, where the desktop and the browser host both find them.
+// Stores rules and their runs in the database, which the desktop app and the web server share.
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import { z } from 'zod'
 import {
@@ -18,18 +18,16 @@ export type Outcome = Pick<
   AutomationRun,
   'outcome' | 'code' | 'exitCode' | 'detail' | 'log' | 'results' | 'again'
 >
-/** Why it runs. */
 export type Reason = Pick<AutomationRun, 'trigger' | 'why' | 'commit'>
 
-/** Every function throws `store.failed` where SQLite does. */
+/** Every method throws `store.failed` if SQLite fails. */
 export interface AutomationBook {
   rules(connectionId?: string): KeptRule[]
   find(id: string): KeptRule | null
   save(rule: AutomationRule, nextAt: Date | null): void
   remove(id: string): void
-  /** Stores or clears a rule's problem. */
   note(id: string, problem: AutomationRule['problem']): void
-  /** Notes a run and when the rule is due next or which alerts it has answered, all or nothing: what was begun is never begun again. */
+  /** Records the run, the next due time and the handled alerts in one transaction, so that no run starts twice. */
   begin(rule: AutomationRule, reason: Reason, nextAt: Date | null, ended?: Outcome): number
   /** Needs the rule's id too, because SQLite reuses the ids of runs that were removed with their rule. */
   end(run: Pick<AutomationRun, 'id' | 'ruleId'>, outcome: Outcome): void
@@ -39,17 +37,17 @@ export interface AutomationBook {
   runsOf(ruleIds: readonly string[], limit: number): AutomationRun[]
   /** The latest run that succeeded or failed. */
   lastResult(ruleId: string): AutomationRun | null
-  /** The latest that was not skipped. */
+  /** Ignores skipped runs. */
   latest(ruleId: string): AutomationRun | null
   isRunning(ruleId: string): boolean
-  /** Clusters in which labels of services make rules. */
+  /** Ids of the clusters in which service labels create rules. */
   followingLabels(): ReadonlySet<string>
   followLabels(connectionId: string, on: boolean): void
-  /** Ends the runs of programs that are gone. */
+  /** Finishes the runs of processes that have exited. */
   endLeftovers(outcome: Outcome): void
 }
 
-/** For each rule. A run in progress and the last result are kept even if they are older. */
+/** A run in progress and the last result are kept even if they are older. */
 export const mostRuns = 100
 const ruleRow = z.object({ next_at: z.string().nullable(), document: z.string() })
 const labelRow = z.object({ connection_id: z.string() })
@@ -90,7 +88,7 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
         .all(...values)
         .flatMap((each) => {
           const { next_at: nextAt, document } = ruleRow.parse(each)
-          // What a later release wrote may not be understood: it is left alone.
+          // Skip rules that cannot be parsed. A later release may have written them.
           const { data } = automationRule.safeParse(JSON.parse(document))
           return data === undefined ? [] : [{ rule: data, nextAt: nextAt === null ? null : new Date(nextAt) }]
         }),
@@ -125,7 +123,7 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
     )
   const end: AutomationBook['end'] = ({ id, ruleId }, outcome) =>
     void write(
-      'end a run',
+      'finish a run',
       'UPDATE automation_runs SET ended_at = ?, document = json_patch(document, ?) WHERE id = ? AND rule_id = ?',
       new Date().toISOString(),
       JSON.stringify(outcome),
@@ -149,32 +147,32 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
     remove: (id) => void write('remove a rule', 'DELETE FROM automation_rules WHERE id = ?', id),
     note: (id, problem) =>
       void write(
-        'note the problem of a rule',
+        'save the problem of a rule',
         "UPDATE automation_rules SET document = json_set(document, '$.problem', json(?)) WHERE id = ?",
         JSON.stringify(problem),
         id,
       ),
     begin: (rule, reason, nextAt, ended) =>
-      inStore('begin a run', () => {
+      inStore('start a run', () => {
         const now = new Date().toISOString()
         const run = ended ?? { outcome: 'running', detail: '', log: [] }
         database.exec('BEGIN IMMEDIATE')
         try {
           write(
-            'set the next time of a rule',
+            'set the next run time of a rule',
             'UPDATE automation_rules SET next_at = ? WHERE id = ?',
             nextAt?.toISOString() ?? null,
             rule.id,
           )
           if (rule.answered !== undefined)
             write(
-              'note the alerts that a rule has answered',
+              'record the alerts that a rule has handled',
               "UPDATE automation_rules SET document = json_set(document, '$.answered', json(?)) WHERE id = ?",
               JSON.stringify(rule.answered),
               rule.id,
             )
           const id = write(
-            'begin a run',
+            'start a run',
             'INSERT INTO automation_runs (rule_id, program, began_at, ended_at, document) VALUES (?, ?, ?, ?, ?)',
             rule.id,
             own,
@@ -183,7 +181,7 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
             JSON.stringify({ ...run, ruleName: rule.name, ...reason }),
           )
           write(
-            'forget old runs',
+            'delete old runs',
             `DELETE FROM automation_runs WHERE rule_id = ?1 AND ended_at IS NOT NULL
              AND id NOT IN (SELECT id FROM automation_runs WHERE rule_id = ?1 ORDER BY id DESC LIMIT ${mostRuns})
              AND id IS NOT (SELECT id FROM automation_runs WHERE rule_id = ?1 AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1)`,

@@ -96,7 +96,7 @@ it('does not undo a rollback with a retry', async () => {
   expect(started).toHaveLength(2)
 })
 
-it('lets a newer commit overtake a deploy only if that is stuck', async () => {
+it('lets a newer commit replace a running deploy only if the deploy is stuck', async () => {
   await check(differs('2'))
   await check(differs('3'))
   await check(matches('2', { isStuck: true, deployedAt: null }))

@@ -79,6 +79,6 @@ export function proposeRule(service: LabeledService, defaultTimeZone: string): C
     return { service: name, label, rule, problem: null }
   } catch (error) {
     if (!(error instanceof AppError)) throw error
-    return refuse(`${error.message} Create its rule by hand.`)
+    return refuse(`${error.message} Create its rule manually.`)
   }
 }

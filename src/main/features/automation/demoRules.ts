@@ -58,7 +58,7 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   const started = new Map<string, { readonly created: Promise<void>; readonly ran: Promise<unknown> }>()
   let isClosed = false
 
-  // A sample that does not exist is the usual case.
+  // Failures are ignored, because the samples usually do not exist.
   const removeAll = () =>
     Promise.allSettled(SAMPLES.map((each) => client.automation.remove({ id: idOf(each) })))
 

@@ -117,7 +117,7 @@ export function automationHandlers(
       await authorize(rule, context)
       if (!isDeepStrictEqual(rules.get(id).rule.actions, rule.actions)) throw changedMeanwhile(rule)
       const run = automation.runNow(id)
-      recordRuleChange(parts, context.caller, rule, 'rule.run', 'rule run by hand')
+      recordRuleChange(parts, context.caller, rule, 'rule.run', 'rule run manually')
       return automation.waitFor(run, waitSeconds * 1000, context.signal)
     },
   }
@@ -142,7 +142,7 @@ async function authorize(
 const changedMeanwhile = ({ name }: AutomationRule): AppError =>
   new AppError('engine.conflict', `“${name}” was changed at the same time.`, { hint: 'Try again.' })
 
-/** Checks the services that the rule did not use before. Accepts them if the cluster cannot be asked. */
+/** Checks the services that the rule did not use before. Accepts them if the cluster is unreachable. */
 async function rejectMissingServices(
   clusters: Parts['clusters'],
   { connectionId, actions }: Pick<AutomationRule, 'connectionId' | 'actions'>,
@@ -171,5 +171,5 @@ async function rejectMissingServices(
 }
 
 function refuseReadOnly({ name, readOnly }: ReturnType<Clusters['connection']>): void {
-  if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only: nothing is changed there.`)
+  if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only, so it cannot be changed.`)
 }

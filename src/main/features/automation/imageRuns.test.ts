@@ -296,7 +296,7 @@ describe('a rule that names a tag', () => {
     await expectRefusal('engine.conflict')
   })
 
-  test('from an earlier release does not repeat an upgrade that a person took back', async () => {
+  test('from an earlier release does not repeat an upgrade that a person reverted', async () => {
     saveRule({ image: 'web:2.0' }, { isLegacy: true })
     const { rule } = book.find('rule')!
     book.begin(rule, { trigger: 'schedule', why: 'schedule' }, null, { outcome: 'done', detail: '', log: [] })

@@ -33,13 +33,12 @@ export { ruleTransfer } from './ruleTransfer.ts'
 interface AutomationFeatureDeps {
   readonly operations: Operations
   readonly alerts: Pick<AlertBook, 'after' | 'newestId' | 'settings'>
-  /** As measured last. */
   readonly metrics: Pick<Metrics, 'latest' | 'past'>
   readonly commits: AutomationDeps['commits']
 }
 
 const dayMs = 24 * 3_600_000
-/** For reading a job's output and cleaning up. Logs never end if the job's node is cut off. */
+/** For reading a job's output and cleaning up. Logs never end if the job's node is unreachable. */
 const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
 export function createAutomationFeature(

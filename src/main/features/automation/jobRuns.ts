@@ -45,7 +45,7 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
 
     stallReason: (connectionId: string, action: Action): string | null => {
       const job = jobOf(connectionId, action)
-      return job?.running === 0 && job.overdue > 0 ? (job.reason?.plain ?? 'No task starts') : null
+      return job?.running === 0 && job.overdue > 0 ? (job.reason?.plain ?? 'No task has started') : null
     },
 
     /** Called after each action of a run. If the action ran a job, cleans up its earlier containers. */

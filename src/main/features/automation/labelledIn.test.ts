@@ -1,4 +1,3 @@
-// Labels by which services ask to be scaled by load.
 import { expect, it } from 'vitest'
 import { labelledIn } from './labelledIn.ts'
 
@@ -15,11 +14,11 @@ it.each([
   [{ 'swarm.autoscaler': 'true', 'swarm.autoscaler.minimum': 'some' }, undefined],
   [{ 'swarm.autoscaler': 'false' }, undefined],
   [{}, undefined],
-])('%j asks for %j replicas', (labels, limits) => {
+])('%j gives the replica limits %j', (labels, limits) => {
   const when = labelled(labels)?.when
   expect(when && [when.min, when.max]).toEqual(limits)
 })
 
-it('a global service cannot ask', () => {
+it('ignores the labels on a global service', () => {
   expect(labelled({ 'swarm.autoscaler': 'true' }, 'global')).toBeNull()
 })

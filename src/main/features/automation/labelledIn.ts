@@ -1,11 +1,11 @@
-// Labels by which services ask to be scaled by their load, as other autoscalers for Swarm know them.
+// Reads the `swarm.autoscaler` service labels, which other Swarm autoscalers also use.
 import { byLoad } from '../../../shared/model/automation.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Labelled } from './deps.ts'
 
 const label = 'swarm.autoscaler'
 
-/** Null where it does not ask, or not in a way that makes sense. */
+/** Null if autoscaling is not enabled or the labels are invalid. */
 export function labelledIn({
   name,
   labels,

@@ -44,7 +44,7 @@ export class LoadTrigger {
     if (state.measuredAt === load.at) return rule.problem?.code === 'noCapacity' ? rule.problem : null
     state.measuredAt = load.at
     const change = state.scaler.next(when, load) - load.replicas
-    const usage = `${when.figure === 'cpu' ? 'CPU' : 'memory'} at ${Math.round(load.percent)} %`
+    const usage = `${when.figure === 'cpu' ? 'CPU' : 'memory'} at ${Math.round(load.percent)}%`
     const { placed, why: reasons } = change > 0 ? load.roomFor(change) : { placed: change, why: [] }
     const shortage =
       placed === change ? null : `No node has room for another task: ${listed(reasons, 3) || 'none fits'}`

@@ -56,7 +56,7 @@ it("averages the measured tasks, in percent of the service's limit", () => {
   expect(measure({ cpu: [20, 40, null] })).toMatchObject({ percent: 60, replicas: 2 })
 })
 
-it('leaves a service alone that is scaled to 0', () => {
+it('ignores a service that is scaled to 0', () => {
   expect(measure({ service: { mode: { kind: 'replicated', replicas: 0 } } })).toBeNull()
 })
 

@@ -52,7 +52,7 @@ function parseCron(typed: string): ParsedSchedule {
   const seconds = fields.length === 6 ? fields.shift() : '0'
   if (!/^[0-5]?\d$/.test(seconds ?? ''))
     throw invalidSchedule('A rule runs at most once a minute. Use one number from 0 to 59 for the seconds.')
-  // It would be a dialect whose sixth field is the year.
+  // A `?` here indicates a cron dialect whose sixth field is the year.
   if (fields[1] === '?' || fields[3] === '?')
     throw invalidSchedule('Use ? only for a day. With six fields, the first field is the seconds.')
   const maxima = [59, 23, 31, 12, 6]

@@ -1,4 +1,3 @@
-// What a rule by load would have done.
 import { expect, it } from 'vitest'
 import { previewLoad } from './previewLoad.ts'
 
@@ -10,19 +9,19 @@ const past = (values: (number | null)[]) => ({
   memory: [],
 })
 
-it('tells the load in replicas, and those that it would have run', () => {
+it('returns the load in replicas, and the replicas that the rule would have run', () => {
   const { needed, replicas } = previewLoad(rule, past([9, 50, 50, null, 200, 200]), 100, minute)
   expect(needed).toEqual([1, 1, null, 4, 4])
   expect(replicas).toEqual([1, 1, 1, 4, 4])
 })
 
-it('draws a long past with the highest of the points between', () => {
+it('keeps peaks when it downsamples a long history', () => {
   const values = Array.from({ length: 1200 }, (_, at) => (at === 601 ? 200 : 50))
   const { times, needed } = previewLoad(rule, past(values), 100, 0)
   expect(times).toHaveLength(300)
   expect(Math.max(...needed.map(Number))).toBe(4)
 })
 
-it('knows nothing before a task was measured', () => {
+it('returns no load until a task has been measured', () => {
   expect(previewLoad(rule, past([50]), null, 0).needed).toEqual([null])
 })

@@ -1,14 +1,14 @@
-// What a rule by load would have done, by what was recorded of its service.
+// Simulates a load rule against the recorded metrics of its service.
 import type { ByLoad, LoadPreview } from '../../../shared/model/automation.ts'
 import type { Charts } from '../metrics/index.ts'
 import { replay } from './replicasByLoad.ts'
 
-/** The dialog is no wider. */
+/** More points do not fit in the dialog. */
 const mostPoints = 300
 
 /**
- * @param past of the service; its first lines are those of all tasks together
- * @param most what one task may use, in the unit of its chart; null where it was not measured yet
+ * @param history the first series of each metric is the total of all tasks
+ * @param taskLimit the limit of one task in the chart's unit, or null if no task has been measured
  */
 export function previewLoad(
   when: ByLoad,
@@ -26,7 +26,7 @@ export function previewLoad(
     const value = used[at] ?? null
     return value === null || !most ? null : (100 * value) / most
   })
-  // As if the rule had been there before.
+  // Start as if the rule had already been active.
   const first = Math.ceil((percents.find((percent) => percent !== null) ?? 0) / when.target)
   const begin = Math.min(when.max, Math.max(when.min, first))
   const replicas = replay(
@@ -36,7 +36,7 @@ export function previewLoad(
   )
   const step = Math.ceil(times.length / mostPoints)
   const kept = times.flatMap((_, at) => (at % step === 0 ? [at] : []))
-  // Of the points between, the highest counts.
+  // Downsample by taking the maximum of each step.
   const highest = (values: readonly (number | null)[], at: number): number | null => {
     const known = values.slice(at, at + step).flatMap((value) => value ?? [])
     return known.length === 0 ? null : Math.max(...known)

@@ -15,7 +15,7 @@ type Timing = Omit<Schedule, 'words'>
 export function readSchedule(text: string, timeZone: string, now = new Date()): Schedule {
   const { cron, words, interval } = parseSchedule(text)
   const next = nextOf({ cron, timeZone }, now)
-  if (next === null) throw invalidSchedule('This date never comes.')
+  if (next === null) throw invalidSchedule('This date never occurs.')
   if (interval === undefined) return { cron, words, timeZone }
 
   const { unit, count } = interval
@@ -27,7 +27,7 @@ export function readSchedule(text: string, timeZone: string, now = new Date()): 
   const startTime = unit === 'minutes' ? ` ${formatTime({ hour, minute })}` : ''
   return {
     cron,
-    // With the start in the words, editing a rule does not shift its rhythm.
+    // Including the start date in the text keeps the interval aligned when the rule is edited.
     words: `${words} starting ${localDate(start, timeZone)}${startTime}`,
     timeZone,
     interval: { unit, count, start: start.toISOString() },
@@ -67,7 +67,7 @@ export function nextTimes(schedule: Timing, after: Date, count: number): Date[] 
   return times
 }
 
-/** The latest first. */
+/** The previous scheduled times, most recent first. */
 export function lastTimes(schedule: Timing, count: number, now = new Date()): Date[] {
   const { interval } = schedule
   if (interval === undefined) return cronOf(schedule).previousRuns(count, now)
@@ -103,7 +103,7 @@ function firstTimeFrom(timing: Timing, date: string): Date {
     throw invalidSchedule(`${date} is not a valid start date.`)
   let next = nextCronTime(timing, new Date(utcMidnight.getTime() - DAY_MS))
   while (next !== null && localDate(next, timing.timeZone) < date) next = nextCronTime(timing, next)
-  if (next === null) throw invalidSchedule('This date never comes.')
+  if (next === null) throw invalidSchedule('This date never occurs.')
   return next
 }
 

@@ -1,11 +1,10 @@
-// Replicas that follow the load.
 import { expect, it } from 'vitest'
 import { replay, ReplicasByLoad } from './replicasByLoad.ts'
 
 const limits = { target: 60, min: 2, max: 12 }
 const minute = 60_000
 
-/** What it runs after each reading, a minute apart. */
+/** Returns the replicas after each sample. Samples are a minute apart. */
 function run(percents: readonly number[], replicas = 4): number[] {
   const scaling = new ReplicasByLoad()
   let now = replicas
@@ -32,16 +31,16 @@ it.each([
     [30, 30, 60, 30, 30, 30, 30, 30],
     [4, 4, 4, 4, 4, 4, 4, 2],
   ],
-])('with %j %% of 60 it runs %j', (percents, replicas) => {
+])('a load of %j percent with a target of 60 gives %j replicas', (percents, replicas) => {
   expect(run(percents)).toEqual(replicas)
 })
 
-it('stays within its limits, also where somebody set another number', () => {
+it('returns to its limits after the service was scaled manually', () => {
   expect(run([1], 1)).toEqual([2])
   expect(run([60], 20)).toEqual([12])
 })
 
-it('tells what it would have run, with the load spread over that many', () => {
+it('simulates scaling with the load spread over the simulated replicas', () => {
   const past = [120, 600, null, 600, 120].map((percent, at) => ({ at: at * minute, percent }))
   expect(replay(limits, past, 2)).toEqual([2, 6, 6, 10, 10])
 })

@@ -1,11 +1,11 @@
-// How many replicas a service needs for what it has to do, by the rules that Kubernetes scales by: small differences change nothing,
-// more come quickly, and fewer only after five minutes in which fewer would have done.
+// Computes the replicas that a load needs, like the Kubernetes autoscaler: it ignores small deviations, scales up
+// quickly, and scales down only after the load has stayed low for five minutes.
 import type { ByLoad } from '../../../shared/model/automation.ts'
 
 export interface Seen {
-  /** Milliseconds. */
+  /** Epoch milliseconds. */
   readonly at: number
-  /** Of what one task may use, the mean of all. */
+  /** The average usage of all tasks, as a percentage of one task's limit. */
   readonly percent: number
   readonly replicas: number
 }
@@ -16,7 +16,7 @@ const downMs = 5 * 60_000
 const MAX_GAP_MS = 150_000
 
 export class ReplicasByLoad {
-  /** What was needed in the last minutes. */
+  /** The replica counts that were needed within the scale-down window. */
   #needed: Array<{ readonly at: number; readonly replicas: number }> = []
   readonly #maxGapMs: number
 
@@ -24,7 +24,7 @@ export class ReplicasByLoad {
     this.#maxGapMs = maxGapMs
   }
 
-  /** What it should run now; each time is looked at once. */
+  /** Returns the replicas to run now. Call it once per sample. */
   next(
     { target, min, max }: Pick<ByLoad, 'target' | 'min' | 'max'>,
     { at, percent, replicas }: Seen,
@@ -44,9 +44,9 @@ export class ReplicasByLoad {
 }
 
 /**
- * What a rule would have run with a load that was measured, spread evenly over its tasks.
- * @param past in time order; `percent` of what one task may use, all tasks together, null where nothing was recorded
- * @param replicas at the start
+ * Returns the replicas that a rule would have run for a recorded load, spread evenly over the tasks.
+ * @param history oldest first. `percent` is the total of all tasks relative to one task's limit, or null in a gap.
+ * @param replicas the initial count
  */
 export function replay(
   rule: Pick<ByLoad, 'target' | 'min' | 'max'>,

@@ -126,7 +126,7 @@ function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'
     })
   // `nextOf` also throws for an invalid expression or time zone.
   if (when.kind === 'schedule' && nextOf(when, new Date()) === null)
-    throw invalidSchedule('This date never comes.')
+    throw invalidSchedule('This date never occurs.')
 }
 
 /** Rules are stored unencrypted, so an action that contains a secret is rejected too. A command line is the exception. */

@@ -1,15 +1,15 @@
-// Each run of a job leaves a stopped container: the engine's limit of task history does not count them.
+// Each run of a job leaves a stopped container behind, because Docker's task history limit does not apply to jobs.
 import { z } from 'zod'
 import { askJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, parseRecord } from '../../core/docker/fields.ts'
 import { dropContainer } from '../../core/containers/makeContainer.ts'
 
-/** On each node, for their logs. */
+/** Kept on each node so that their logs remain available. */
 const kept = 5
 const containers = list(z.object({ Id: z.string(), Created: z.number() }))
 
-/** GET /containers/json and DELETE on one node: removes the job's stopped containers but the newest. @returns how many */
+/** Removes all but the newest stopped containers of a job on one node, and returns the number removed. */
 export async function tidyJob(node: Engine, serviceId: string, signal: AbortSignal): Promise<number> {
   const about = 'the containers of earlier runs'
   const filters = { label: [`com.docker.swarm.service.id=${serviceId}`], status: ['exited'] }

@@ -1,4 +1,3 @@
-// One alert: what it is, since when, and what helps.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import { isLoud, untilOver, type Alert } from '../../../shared/model/alert.ts'
@@ -39,11 +38,11 @@ export function AlertLine({ alert, onOpen }: { readonly alert: Alert; readonly o
   return (
     <li className={classes.alert} data-muted={isMuted || undefined}>
       <StatusGlyph status={severity === 'critical' ? 'bad' : 'warn'} size={16} label={severity} />
-      <div className={classes.words}>
+      <div className={classes.text}>
         <strong>{text}</strong>
         {because !== null && <span>{because}</span>}
         {remedy !== null && <span>{remedy}</span>}
-        <div className={classes.deeds}>
+        <div className={classes.actions}>
           {link !== null && (
             <Button
               size="xs"
@@ -77,8 +76,8 @@ export function EndedAlert({ alert: { text, since, endedAt } }: { readonly alert
   const minutes = Math.max(1, Math.round((Date.parse(endedAt ?? since) - Date.parse(since)) / 60_000))
   return (
     <li className={classes.rule}>
-      <StatusGlyph status="done" label="ended" />
-      <div className={classes.ruleWords}>{text}</div>
+      <StatusGlyph status="done" label="resolved" />
+      <div className={classes.ruleText}>{text}</div>
       <span className={classes.time}>
         {formatExact(since)}, for {minutes} min
       </span>

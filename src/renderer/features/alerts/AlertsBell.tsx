@@ -1,4 +1,4 @@
-// The bell in the header: how many alerts last and are not muted, and the first of them.
+// The bell in the header, with the count and a short list of firing alerts that are not muted.
 import { ActionIcon, Popover } from '@mantine/core'
 import { IconBell } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -55,16 +55,16 @@ export function AlertsBell() {
             All alerts and rules
           </Link>
         </div>
-        {loud.length === 0 && <p className={classes.quiet}>Nothing needs you in this cluster.</p>}
+        {loud.length === 0 && <p className={classes.note}>No alerts need attention in this cluster.</p>}
         <ul className={classes.alerts}>
           {loud.slice(0, most).map((alert) => (
             <AlertLine key={alert.id} alert={alert} onOpen={close} />
           ))}
         </ul>
-        {left > 0 && <p className={classes.quiet}>{left} more</p>}
+        {left > 0 && <p className={classes.note}>{left} more</p>}
         {ended.length > 0 && (
           <>
-            <p className={classes.quiet}>Resolved in the last 24 h</p>
+            <p className={classes.note}>Resolved in the last 24 h</p>
             <ul className={classes.rules} aria-label="Resolved alerts">
               {ended.slice(0, mostEnded).map((alert) => (
                 <EndedAlert key={alert.id} alert={alert} />

@@ -1,4 +1,4 @@
-// What needs somebody now, what is watched for, who is told, and what there was.
+// Shows firing alerts, alert rules, notification channels and the alert history.
 import { Button } from '@mantine/core'
 import { IconBellOff, IconPlus } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -25,7 +25,7 @@ import { useAlertRules, useAlerts } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
-/** Alerts that last: below them stand the rules. */
+/** Limits the list of firing alerts, so that the rules below it stay in view. */
 const mostShown = 10
 
 export function AlertsPage() {
@@ -58,7 +58,9 @@ export function AlertsPage() {
     <div className={classes.page}>
       <PageHead
         title="Alerts"
-        note={other === null ? 'Watched while Swarmdeck runs' : `Watched by ${other} on this machine`}
+        note={
+          other === null ? 'Monitored while Swarmdeck is running' : `Monitored by ${other} on this computer`
+        }
         actions={
           <>
             {loud.length > 0 && (
@@ -87,14 +89,14 @@ export function AlertsPage() {
       />
       <Panel title="Now" count={firing.length} flush={firing.length > 0}>
         {alerts.error !== null && <ErrorNotice error={alerts.error} />}
-        {alerts.value === null && alerts.error === null && <LoadingRows label="Reading alerts" rows={2} />}
+        {alerts.value === null && alerts.error === null && <LoadingRows label="Loading alerts" rows={2} />}
         {alerts.value !== null && firing.length === 0 && (
-          <EmptyState title="Nothing needs you">
-            No rule finds anything in {hasRules ? 'this cluster' : 'your stacks'}.
+          <EmptyState title="No active alerts">
+            No alert rule is firing in {hasRules ? 'this cluster' : 'your stacks'}.
           </EmptyState>
         )}
         {firing.length > 0 && (
-          <ul className={classes.alerts} aria-label="Alerts that last">
+          <ul className={classes.alerts} aria-label="Firing alerts">
             {(isWhole ? firing : firing.slice(0, mostShown)).map((alert) => (
               <AlertLine key={alert.id} alert={alert} />
             ))}
@@ -108,7 +110,7 @@ export function AlertsPage() {
       </Panel>
       {hasRules && (
         <Panel title="Rules" count="for all clusters" flush={known.length > 0}>
-          {rules.isPending && <LoadingRows label="Reading rules" rows={6} />}
+          {rules.isPending && <LoadingRows label="Loading rules" rows={6} />}
           {rules.isError && (
             <ErrorNotice error={errorData(rules.error)} onRetry={() => void rules.refetch()} />
           )}
@@ -134,7 +136,7 @@ export function AlertsPage() {
       )}
       {ended.length > 0 && (
         <Panel title="History" count={`${ended.length} in 30 days`} flush>
-          <ul className={classes.rules} aria-label="Alerts that ended">
+          <ul className={classes.rules} aria-label="Resolved alerts">
             {ended.map((alert) => (
               <EndedAlert key={alert.id} alert={alert} />
             ))}
@@ -156,7 +158,7 @@ const newRule = (channels: readonly AlertChannel[]): AlertRule => ({
   remindHours: 0,
 })
 
-/** What a rule may be limited to. */
+/** The stack, service and node names that a rule can be limited to. */
 function useNames(): readonly string[] {
   const nodes = useClusterSelect((picture) => picture.nodes)
   const services = useClusterSelect((picture) => picture.services)

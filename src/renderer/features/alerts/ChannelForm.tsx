@@ -1,4 +1,4 @@
-// A channel: where it is, and which rules tell it.
+// Adds or edits a notification channel and the rules that it subscribes to.
 import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import {
   channelChange,
@@ -17,13 +17,13 @@ import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 
 export interface ChannelFormProps {
-  /** Null for a new one. */
+  /** Null when adding a channel. */
   readonly channel: AlertChannel | null
   readonly rules: readonly AlertRule[]
   readonly onClose: () => void
 }
 
-/** Of the browser host, this very page; the desktop has no address that others could open. */
+/** Empty in the desktop app, which has no URL that others could open. */
 const ownPage = (): string =>
   window.location.protocol.startsWith('http') ? `${window.location.origin}${window.location.pathname}` : ''
 
@@ -63,7 +63,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
     >
       {isNew && (
         <SegmentedControl
-          aria-label="How"
+          aria-label="Channel type"
           {...form.field('kind')}
           data={[
             { value: 'webhook', label: 'Webhook' },
@@ -81,23 +81,27 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
         label={isWebhook ? 'Address' : 'Command'}
         description={
           isWebhook
-            ? 'Gets a JSON message with POST, as Slack, Mattermost and Discord read it.'
-            : 'Runs on the machine with Swarmdeck; the message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), the cluster in $ALERT_CLUSTER.'
+            ? 'Receives a JSON POST request that is compatible with Slack, Mattermost and Discord.'
+            : 'Runs on the same computer as Swarmdeck. The message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), and the cluster name is in $ALERT_CLUSTER.'
         }
-        placeholder={isWebhook && channel?.usable ? `As it is, at ${channel.target}` : undefined}
+        placeholder={
+          isWebhook && channel?.usable
+            ? `Leave empty to keep the saved address at ${channel.target}`
+            : undefined
+        }
         {...form.text('target')}
         {...plainText}
       />
       <TextInput
         label="Link in messages"
-        description="Where whoever gets it can open Swarmdeck. Empty: no link."
+        description="The URL at which recipients can open Swarmdeck. Leave empty for no link."
         placeholder="https://swarmdeck.example.com"
         {...form.text('page')}
         {...plainText}
       />
-      <Checkbox label="Tell it of every rule" {...form.checkbox('isAll')} />
+      <Checkbox label="Send alerts from all rules" {...form.checkbox('isAll')} />
       {!form.values.isAll && (
-        <Checkbox.Group label="Rules that tell it" {...form.field('chosen')}>
+        <Checkbox.Group label="Send alerts from these rules" {...form.field('chosen')}>
           <div className={classes.choices}>
             {rules.map((rule) => (
               <Checkbox key={rule.id} value={rule.id} label={rule.name} />

@@ -1,4 +1,4 @@
-// Who is told of alerts besides the desktop: webhooks, and commands on this machine.
+// Lists the notification channels: webhooks and local commands.
 import { Button } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import type { AlertChannel, AlertRule } from '../../../shared/model/alert.ts'
@@ -38,8 +38,8 @@ export function ChannelsPanel({ channels, rules }: ChannelsPanelProps) {
     >
       {channels.length === 0 ? (
         <p className={typography.muted}>
-          The desktop shows a notification. Add a webhook (Slack, Mattermost, Discord, or your own) or a
-          command to be told elsewhere, too.
+          The desktop app shows notifications. To also be notified elsewhere, add a webhook (Slack,
+          Mattermost, Discord or your own) or a command.
         </p>
       ) : (
         <ul className={classes.rules} aria-label="Channels">
@@ -56,7 +56,7 @@ function Channel({ channel, onEdit }: { readonly channel: AlertChannel; readonly
   const { id, name, kind, target, quiet, usable } = channel
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
-  // It works until Swarmdeck closes: that is said here as long as it is so.
+  // Without persistent secret storage, the webhook works only until Swarmdeck closes.
   const isShort = kind === 'webhook' && usable && app.data?.secrets.persistent === false
   const test = useMutation({ mutationFn: () => client.alerts.testChannel({ id }) })
   const remove = useRuleChange(() => client.alerts.removeChannel({ id }))
@@ -64,14 +64,14 @@ function Channel({ channel, onEdit }: { readonly channel: AlertChannel; readonly
   return (
     <li className={classes.channel}>
       <div className={classes.rule}>
-        <div className={classes.ruleWords}>
+        <div className={classes.ruleText}>
           <strong>{name}</strong>
           <span>
             {kind === 'webhook' ? 'Webhook at' : 'Command'} <code>{target}</code>
             {quiet !== null && `, quiet from ${quiet.from} to ${quiet.to}`}
           </span>
         </div>
-        {!usable && <StatusWord status="bad">Not told: enter its address again</StatusWord>}
+        {!usable && <StatusWord status="bad">Inactive: enter its address again</StatusWord>}
         {isShort && <StatusWord status="warn">Address kept until Swarmdeck closes</StatusWord>}
         {test.data !== undefined && <StatusWord status="ok">{test.data.detail}</StatusWord>}
         <Button size="xs" variant="default" aria-label={`Edit ${name}`} onClick={onEdit}>

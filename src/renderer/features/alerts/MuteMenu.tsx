@@ -1,4 +1,3 @@
-// For how long alerts are muted.
 import { Button, Menu } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { untilOver, type Alert } from '../../../shared/model/alert.ts'

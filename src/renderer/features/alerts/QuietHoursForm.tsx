@@ -1,4 +1,4 @@
-// When a channel is left in peace: every day between two times.
+// Sets the daily period in which a channel receives no notifications.
 import { Checkbox, Switch, TextInput } from '@mantine/core'
 import { quietHours, type AlertChannel, type QuietHours } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -31,7 +31,7 @@ export function QuietHoursForm({ channel, onClose }: QuietHoursFormProps) {
       onSubmit={(hours) => save.mutateAsync(hours)}
       onCancel={onClose}
       submitLabel="Save"
-      note="By the clock of the machine that runs Swarmdeck."
+      note="Times are in the time zone of the computer that runs Swarmdeck."
     >
       <Switch label="Quiet hours, every day" {...form.checkbox('isOn')} data-autofocus />
       <div className={classes.times}>
@@ -40,7 +40,7 @@ export function QuietHoursForm({ channel, onClose }: QuietHoursFormProps) {
       </div>
       <Checkbox
         label="Except critical alerts"
-        description="All others wait until the quiet hours are over, and are sent if they still last."
+        description="Other alerts are held until quiet hours end, and are sent if they are still firing."
         {...form.checkbox('exceptCritical')}
         disabled={!isOn}
       />

@@ -1,4 +1,4 @@
-// A rule: what is watched for, how long it must last, where, and who is told.
+// Edits an alert rule: its condition, duration, scope and channels.
 import { Button, Checkbox, MultiSelect, NumberInput, Select, TagsInput, TextInput } from '@mantine/core'
 import { alertRule, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -11,7 +11,7 @@ import { findingWords, selfLabels } from './ruleWords.ts'
 import { useRuleChange } from './useAlerts.ts'
 
 export interface RuleFormProps {
-  /** The cluster that it is tried on. */
+  /** The cluster used for the preview. */
   readonly connectionId: string
   readonly rule: AlertRule
   readonly channels: readonly AlertChannel[]
@@ -22,19 +22,19 @@ export interface RuleFormProps {
 }
 
 const kinds = [
-  { value: 'finding', label: 'Something is wrong' },
+  { value: 'finding', label: 'A health problem is detected' },
   { value: 'cpu', label: 'CPU of a node' },
   { value: 'memory', label: 'Memory of a node' },
   { value: 'disk', label: 'Disk of a node' },
   { value: 'serviceCpu', label: 'CPU of a service' },
   { value: 'serviceMemory', label: 'Memory of a service' },
   { value: 'deploy', label: 'A deploy failed' },
-  { value: 'automation', label: 'A rule of Automation or a backup failed' },
+  { value: 'automation', label: 'An automation rule or a backup failed' },
   { value: 'operation', label: 'Another operation failed' },
-  { value: 'away', label: 'The cluster is out of reach' },
+  { value: 'away', label: 'The cluster is unreachable' },
   ...Object.entries(selfLabels).map(([value, label]) => ({ value, label })),
 ]
-/** What the form calls a figure, and what a rule does. */
+/** Maps each metric choice in the form to the fields of the rule. */
 const figures: Readonly<Record<string, { of: 'node' | 'service'; figure: 'cpu' | 'memory' | 'disk' }>> = {
   cpu: { of: 'node', figure: 'cpu' },
   memory: { of: 'node', figure: 'memory' },
@@ -52,7 +52,7 @@ function choiceOf(when: AlertRule['when']): string {
 }
 const findingChoices = Object.entries(findingWords).map(([value, label]) => ({ value, label }))
 
-/** The usual ones, and what a rule has already. */
+/** The standard intervals, plus the rule's current one. */
 const remindersWith = (present: number) =>
   [...new Set([0, 1, 4, 12, 24, present])]
     .sort((a, b) => a - b)
@@ -107,8 +107,8 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       onSubmit={(next) => save.mutateAsync(next)}
       onCancel={onClose}
       submitLabel="Save rule"
-      errorTitle="The rule is as it was."
-      note="Rules hold for all clusters."
+      errorTitle="The rule was not changed."
+      note="Rules apply to all clusters."
       extraButton={
         !isNew && (
           <Button
@@ -129,7 +129,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       <Select label="When" data={kinds} {...form.select('kind')} />
       {kind === 'finding' && (
         <MultiSelect
-          label="What is wrong"
+          label="Problems"
           data={findingChoices}
           {...form.field('findings')}
           error={form.errors['when.findings'] && 'Choose at least one.'}
@@ -137,13 +137,13 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       )}
       {figure !== undefined && (
         <NumberInput
-          label="Over"
+          label="Threshold"
           description={
             figure.of === 'service'
-              ? 'Of the limit of a task; of its whole node where the service has none.'
+              ? 'Percentage of a task’s limit, or of its node’s capacity if the service has no limit.'
               : undefined
           }
-          suffix=" %"
+          suffix="%"
           min={1}
           max={100}
           {...form.field('over')}
@@ -154,21 +154,21 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       {kind !== 'away' && !(kind in selfLabels) && (
         <TagsInput
           label="Only on"
-          description="Names of nodes, services or stacks. Empty: on all."
+          description="Names of nodes, services or stacks. Leave empty to include all."
           data={[...names]}
           {...form.field('only')}
         />
       )}
       {preview !== undefined && <RulePreview connectionId={connectionId} rule={preview} />}
       {channels.length > 0 && (
-        <Checkbox.Group label="Notify, besides this desktop" {...form.field('channels')}>
+        <Checkbox.Group label="Also notify these channels" {...form.field('channels')}>
           {channels.map(({ id, name: label }) => (
             <Checkbox key={id} value={id} label={label} />
           ))}
         </Checkbox.Group>
       )}
       <Select
-        label="Remind while it lasts"
+        label="Remind while firing"
         data={remindersWith(rule.remindHours)}
         {...form.select('remindHours')}
       />

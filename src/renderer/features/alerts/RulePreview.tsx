@@ -1,4 +1,4 @@
-// How often a rule would have fired on the cluster at hand, told while it is edited.
+// Shows how often the rule being edited would have fired in the current cluster.
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
@@ -28,21 +28,21 @@ export function RulePreview({ connectionId, rule }: RulePreviewProps) {
     <div className={classes.preview} aria-live="polite">
       {data?.highest && when.kind === 'figure' && <Past highest={data.highest} over={when.over} />}
       {error !== null
-        ? `How often it would have fired is not known: ${errorData(error).message}`
+        ? `The preview is unavailable: ${errorData(error).message}`
         : data === undefined
-          ? 'Reading the history…'
+          ? 'Loading history…'
           : previewInWords(data, when.kind)}
     </div>
   )
 }
 
 function previewInWords({ day, week, basis, highest }: Preview, kind: AlertRule['when']['kind']): string {
-  if (kind === 'figure' && highest === null) return 'Nothing is recorded yet to try it on.'
+  if (kind === 'figure' && highest === null) return 'No metrics have been recorded yet for a preview.'
   const fired =
     week === 0
-      ? 'Would not have fired here in the last 7 days'
-      : `Would have fired ${formatPlural(day, 'time')} in 24 h and ${formatPlural(week, 'time')} in 7 d here`
-  return `${fired}, counted from ${basis}.`
+      ? 'Would not have fired in this cluster in the last 7 days'
+      : `Would have fired in this cluster ${formatPlural(day, 'time')} in 24 h and ${formatPlural(week, 'time')} in 7 d`
+  return `${fired}, based on ${basis}.`
 }
 
 interface PastProps {
@@ -50,15 +50,15 @@ interface PastProps {
   readonly over: number
 }
 
-/** The week of the node that had most of it, with the rule's line across. */
+/** Charts the last week of the node or service that would have fired most often, with the rule's threshold. */
 function Past({ highest: { name, times, percents }, over }: PastProps) {
   const lines = useMemo(() => [{ values: percents, colour: 'chart-3' as const, dashed: false }], [percents])
   return (
-    <figure className={classes.past}>
+    <figure className={classes.history}>
       <div className={classes.plot}>
         <LinePlot times={times} lines={lines} band={null} filled top={100} grid={hundred} />
-        <span className={classes.over} style={{ bottom: `${over}%` }}>
-          <span data-below={over > 80 || undefined}>{over} %</span>
+        <span className={classes.threshold} style={{ bottom: `${over}%` }}>
+          <span data-below={over > 80 || undefined}>{over}%</span>
         </span>
       </div>
       <figcaption>

@@ -1,4 +1,4 @@
-// One rule: what it finds now, what it watches for, who is told, and when it fired in the last week.
+// An alert rule with its status, condition, channels and a timeline of the last week.
 import { Button, Switch } from '@mantine/core'
 import type { Alert, AlertChannel, AlertRule } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -12,7 +12,7 @@ import classes from './Alerts.module.css'
 export interface RuleRowProps {
   readonly rule: AlertRule
   readonly channels: readonly AlertChannel[]
-  /** What it told of this cluster, of 30 days. */
+  /** The rule's alerts in this cluster over the last 30 days. */
   readonly alerts: readonly Alert[]
   readonly onEdit: () => void
 }
@@ -34,10 +34,10 @@ export function RuleRow({ rule, channels, alerts, onEdit }: RuleRowProps) {
         <StatusWord status="ok">Normal</StatusWord>
       )}
       <strong>{rule.name}</strong>
-      <span className={classes.what} title={words}>
+      <span className={classes.condition} title={words}>
         {words}
       </span>
-      <span className={classes.told} title={told.join(', ')}>
+      <span className={classes.channelNames} title={told.join(', ')}>
         {told.join(', ')}
       </span>
       <Week alerts={alerts} />

@@ -30,7 +30,7 @@ const channel: AlertChannel = {
 }
 const press = (name: string) => userEvent.click(screen.getByRole('button', { name }))
 
-it('mutes an alert until it is resolved, and says so', async () => {
+it('mutes an alert until it is resolved, and shows that it is muted', async () => {
   const rules = { 'alerts.rules': () => ({ rules: [], channels: [] }) }
   const drawn = drawCluster(<AlertsPage />, { answers: { ...rules, 'alerts.watch': () => [[alert]] } })
   await screen.findByText('node3 is down')
@@ -44,7 +44,7 @@ it('mutes an alert until it is resolved, and says so', async () => {
   expect(await screen.findByRole('button', { name: 'Muted until resolved: unmute' })).toBeVisible()
 })
 
-it('says which other program watches', async () => {
+it('names the other process that evaluates the alerts', async () => {
   drawCluster(<AlertsPage />, {
     answers: {
       'alerts.rules': () => ({ rules: [], channels: [] }),
@@ -52,7 +52,7 @@ it('says which other program watches', async () => {
       'app.background': () => ({ by: 'desktop', here: false, alwaysOn: null }),
     },
   })
-  expect(await screen.findByText('Watched by the desktop app on this machine')).toBeVisible()
+  expect(await screen.findByText('Monitored by the desktop app on this computer')).toBeVisible()
 })
 
 it('gives a channel quiet hours', async () => {
@@ -69,7 +69,7 @@ it('gives a channel quiet hours', async () => {
   )
 })
 
-it('edits a channel that lost its address in its place', async () => {
+it('lets the user re-enter a lost webhook address, and keeps the rules of the channel', async () => {
   const rule: AlertRule = {
     id: 'node',
     name: 'Node down',
@@ -89,7 +89,7 @@ it('edits a channel that lost its address in its place', async () => {
       'alerts.watch': () => [[]],
     },
   })
-  expect(await screen.findByText('Not told: enter its address again')).toBeVisible()
+  expect(await screen.findByText('Inactive: enter its address again')).toBeVisible()
   await press('Edit #ops')
   await userEvent.click(await screen.findByRole('button', { name: 'Save' }))
   expect(await screen.findByText(/Enter an address that begins/)).toBeVisible()

@@ -1,17 +1,17 @@
-// What rules watch for, in words. Pure.
+// Describes the conditions of alert rules.
 import type { AlertRule } from '../../../shared/model/alert.ts'
 
 type Finding = Extract<AlertRule['when'], { kind: 'finding' }>['findings'][number]
 
-/** Those that may stand in a cluster's health as troubles. */
+/** Only the findings that count as health problems. */
 export const findingWords: Partial<Record<Finding, string>> = {
   quorumLost: 'the quorum is lost',
-  quorumTight: 'no further manager may fail',
-  managerUnreachable: 'a manager is out of reach',
-  addressGone: 'a manager has another address',
+  quorumTight: 'one more manager failure would lose the quorum',
+  managerUnreachable: 'a manager is unreachable',
+  addressGone: 'a manager’s address has changed',
   nodeDown: 'a node is down',
   networkBroken: 'packets between nodes are lost',
-  serviceDown: 'nothing of a service runs',
+  serviceDown: 'a service has no running tasks',
   crashLooping: 'a service is crash looping',
   serviceDegraded: 'a service runs too few replicas',
   dataLeft: 'a service runs without its data',
@@ -25,11 +25,11 @@ export const findingWords: Partial<Record<Finding, string>> = {
   outOfMemory: 'a service ran out of memory',
   throttled: 'a CPU limit slows a service down',
   clockApart: 'a clock is wrong',
-  certificateEnds: 'a certificate ends soon',
+  certificateEnds: 'a certificate expires soon',
 }
 export const figureWords = { cpu: 'CPU', memory: 'Memory', disk: 'Disk' } as const
 
-/** As in `A node is down, for 1 min, on node3`. */
+/** For example, `A node is down, for 1 min, on node3`. */
 export function ruleInWords({ when, minutes, only }: AlertRule): string {
   const long = minutes === 0 ? '' : `, for ${minutes} min`
   const [first = '', ...rest] = whatOf(when)
@@ -38,7 +38,7 @@ export function ruleInWords({ when, minutes, only }: AlertRule): string {
 
 const failedWords = {
   deploy: 'a stack or app could not be deployed',
-  automation: 'a rule of Automation or a backup failed',
+  automation: 'an automation rule or a backup failed',
   operation: 'another operation failed',
 } as const
 
@@ -49,12 +49,12 @@ export const selfLabels = {
 } as const
 
 function whatOf(when: AlertRule['when']): string {
-  if (when.kind === 'away') return 'the cluster is out of reach'
+  if (when.kind === 'away') return 'the cluster is unreachable'
   if (when.kind === 'self') return selfLabels[when.what]
   if (when.kind === 'failed') return failedWords[when.what]
   if (when.kind === 'finding')
     return when.findings.map((finding) => findingWords[finding] ?? finding).join(', or ')
   return when.of === 'node'
-    ? `${figureWords[when.figure]} of a node over ${when.over} %`
-    : `${figureWords[when.figure]} of a service over ${when.over} % of its limit`
+    ? `${figureWords[when.figure]} of a node over ${when.over}%`
+    : `${figureWords[when.figure]} of a service over ${when.over}% of its limit`
 }

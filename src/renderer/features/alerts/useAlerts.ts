@@ -1,4 +1,4 @@
-// The alerts of the cluster at hand, and what is watched for on all of them.
+// Hooks for the current cluster's alerts and for the alert rules, which apply to all clusters.
 import { useQuery, useQueryClient, useMutation } from '@tanstack/react-query'
 import { useCallback } from 'react'
 import type { Alert } from '../../../shared/model/alert.ts'
@@ -20,7 +20,7 @@ export function useAlerts(): Latest<Alert[]> {
 export const useAlertRules = () =>
   useQuery({ ...alertRulesQuery(useClient()), enabled: useStacksBlock() === null })
 
-/** A change of rules or channels; what is shown follows. */
+/** A mutation of rules or channels that refetches them afterward. */
 export function useRuleChange<I, O>(change: (input: I) => Promise<O>, onSuccess: () => void = () => {}) {
   const cache = useQueryClient()
   return useMutation({
@@ -30,7 +30,7 @@ export function useRuleChange<I, O>(change: (input: I) => Promise<O>, onSuccess:
   })
 }
 
-/** @param until null: they are told again */
+/** Pass null as `until` to unmute. */
 export function useMute(): (alerts: readonly Alert[], until: string | null) => void {
   const client = useClient()
   return (alerts, until) => {

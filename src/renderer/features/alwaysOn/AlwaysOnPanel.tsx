@@ -1,4 +1,4 @@
-// The machine where Swarmdeck runs always: whether it does, its pages, and the way to take clusters there.
+// Shows the status of the always-on host, with actions to switch to it or move clusters there.
 import { Button } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -76,7 +76,7 @@ function Host({ host: { name, address, running, error } }: { readonly host: Alwa
     <div className={classes.content}>
       <FactList
         facts={[
-          { label: 'Machine', value: `${name}, ${address}` },
+          { label: 'Server', value: `${name}, ${address}` },
           {
             label: 'State',
             value:
@@ -100,7 +100,7 @@ function Host({ host: { name, address, running, error } }: { readonly host: Alwa
           Move clusters and rules there…
         </Button>
         <Button variant="subtle" color="gray" loading={detach.isPending} onClick={() => detach.mutate()}>
-          Forget it
+          Forget host
         </Button>
       </div>
     </div>

@@ -1,4 +1,4 @@
-// Chooses the always-on host: its address as for a connection. It is reached before it is kept.
+// Configures the always-on host. The connection is tested before it is saved.
 import { Modal } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import type { AlwaysOnHost } from '../../../shared/model/alwaysOn.ts'
@@ -48,8 +48,8 @@ export function AttachDialog({ known, onClose }: AttachDialogProps) {
         onSubmit={save}
         onCancel={onClose}
         submitLabel="Connect"
-        intro="A machine where Swarmdeck runs as a service. The login reads its token there: root, or an account with sudo."
-        errorTitle="It was not saved."
+        intro="A server that runs Swarmdeck as a service. Log in as root or as a user with sudo, so that its access token can be read."
+        errorTitle="The host was not saved."
         note={kept}
       >
         <EndpointFields {...form.endpointProps} secretKnown={known !== null} hasEngine={false} autoFocus />

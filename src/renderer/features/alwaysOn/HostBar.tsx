@@ -1,4 +1,4 @@
-// Above all pages, once there is an always-on host: which Swarmdeck the window shows, and the way to the other one.
+// If an always-on host is configured, this bar shows which instance the window displays and switches to the other.
 import { Button } from '@mantine/core'
 import { IconDeviceLaptop, IconServer } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -24,7 +24,7 @@ function Bar({ host, isShown }: { readonly host: string; readonly isShown: boole
   const show = useShow()
   const Icon = isShown ? IconServer : IconDeviceLaptop
   return (
-    <section className={classes.bar} data-host={isShown || undefined} aria-label="Which Swarmdeck">
+    <section className={classes.bar} data-host={isShown || undefined} aria-label="Swarmdeck instance">
       <Icon size={16} stroke={1.6} aria-hidden />
       <p>
         Swarmdeck on <b>{isShown ? host : 'this computer'}</b>

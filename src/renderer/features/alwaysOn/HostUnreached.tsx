@@ -1,4 +1,4 @@
-// In place of the pages, while the always-on host that they are to show has not answered.
+// Replaces the UI until the always-on host responds.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { address } from '../../api/addresses.ts'
@@ -23,7 +23,7 @@ export function HostUnreached({ host: { name, own, trouble } }: { readonly host:
   const open = useMutation({ mutationFn: () => own.alwaysOn.open(), onError: tellFailure })
   const isOtherVersion = error?.code === 'host.otherVersion'
   return (
-    <div className={classes.unreached}>
+    <div className={classes.unreachable}>
       <HostBar />
       <DesktopEvents />
       <main className={frame.fullPage}>
@@ -34,7 +34,7 @@ export function HostUnreached({ host: { name, own, trouble } }: { readonly host:
           <div className={`${frame.notice} ${classes.content}`}>
             <ErrorNotice
               error={error}
-              title={isOtherVersion ? `${name} runs another version.` : `${name} is out of reach.`}
+              title={isOtherVersion ? `${name} runs another version.` : `${name} is unreachable.`}
               onRetry={isGivenUp ? () => location.reload() : retryWire}
               action={
                 isOtherVersion ? (

@@ -1,4 +1,4 @@
-// Takes clusters with their rules to the always-on host: first what that does to each, then one after the other.
+// Previews the move of each cluster and its rules to the always-on host, then moves them one at a time.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useRef, useState } from 'react'
@@ -23,7 +23,7 @@ import classes from './AlwaysOn.module.css'
 type Outcome = { readonly operationId: string } | { readonly error: AppErrorData }
 
 interface MoveClustersProps {
-  /** Its name. */
+  /** The host's name. */
   readonly host: string
   readonly control: DialogControl
 }
@@ -71,7 +71,7 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
         {host} connects to these clusters and runs their rules, even while this computer is off. The clusters
         also stay here. Passwords and variables are sent over SSH, and stored encrypted on {host}.
       </p>
-      {plans.isPending && <LoadingRows label={`Asking ${host}`} rows={3} />}
+      {plans.isPending && <LoadingRows label={`Checking ${host}`} rows={3} />}
       {plans.isError && <ErrorNotice error={errorData(plans.error)} onRetry={() => void plans.refetch()} />}
       {plans.data?.length === 0 && <p>There is no cluster to move.</p>}
       <ul className={classes.moves} aria-label="Clusters">
@@ -96,7 +96,7 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
       {phase === 'choosing' && wanted.length > 0 && (
         <Notifications plans={wanted} host={host} heartbeat={withHeartbeat} onHeartbeat={setWithHeartbeat} />
       )}
-      <div className={classes.end}>
+      <div className={classes.footer}>
         {phase === 'choosing' && (
           <>
             <Button variant="default" size="md" onClick={control.close}>
@@ -172,7 +172,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
     merged('keptAlertRules') && `${host} keeps its own settings for: ${merged('keptAlertRules')}.`,
     ...first.localChannels.map(({ name, why }) => `Only on this computer: ${name} (${why}).`),
     first.heartbeat === 'hostHasOwn' && `The heartbeat stays here, because ${host} has its own.`,
-    first.heartbeat === 'local' && 'The heartbeat stays here, because its URL leads to this computer.',
+    first.heartbeat === 'local' && 'The heartbeat stays here, because its URL points to this computer.',
     first.heartbeat === 'none' && `To learn when ${host} itself stops, set a heartbeat in its settings.`,
   ].filter(Boolean)
   return (
@@ -188,7 +188,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
         />
       )}
       {plans.some(({ notifies }) => !notifies) && (
-        <div className={classes.trouble} role="alert">
+        <div className={classes.notice} role="alert">
           <StatusGlyph status="warn" size={14} />
           <span>
             Nobody will be notified when a rule fails on {host}. Add a webhook for “Automation failed” on the
@@ -215,15 +215,15 @@ function Effects({ plan, host }: { readonly plan: AlwaysOnMove; readonly host: s
   } = plan
   if (obstacle !== null) return <>{obstacle}.</>
   const effects = [
-    isThere ? `${host} has it already.` : 'Is added there.',
-    rules.length > 0 && `Rules that run there, no longer here: ${rules.join(', ')}.`,
+    isThere ? `${host} already has this cluster.` : 'The cluster is added to the host.',
+    rules.length > 0 && `Rules that move to the host: ${rules.join(', ')}.`,
     stacks.length > 0 &&
-      `Stacks that go along, with their files, variables and history: ${stacks.join(', ')}.`,
-    gitLogins.length > 0 && `Git logins that go along: ${gitLogins.join(', ')}.`,
-    registryLogins.length > 0 && `Registry logins that go along: ${registryLogins.join(', ')}.`,
+      `Stacks that are copied, with their files, variables and history: ${stacks.join(', ')}.`,
+    gitLogins.length > 0 && `Git credentials that are copied: ${gitLogins.join(', ')}.`,
+    registryLogins.length > 0 && `Registry credentials that are copied: ${registryLogins.join(', ')}.`,
     destinations.length > 0 &&
-      `Backup destinations that go along, with their logins and passphrases: ${destinations.join(', ')}.`,
-    !isThere && passwords && 'Its passwords go along.',
+      `Backup destinations that are copied, with their credentials and passphrases: ${destinations.join(', ')}.`,
+    !isThere && passwords && 'Its passwords are copied.',
     !isThere &&
       logins.length > 0 &&
       `The SSH key of ${host} is added to ${logins.join(', ')}, and on all nodes.`,
@@ -246,7 +246,7 @@ function Result({ outcome }: { readonly outcome: Outcome | undefined }) {
         <ErrorNotice error={error} />
       ) : (
         state !== 'running' && (
-          <div className={classes.trouble}>
+          <div className={classes.notice}>
             <StatusGlyph status={operationStatus(operation).status} size={14} />
             <span>{detail}</span>
           </div>

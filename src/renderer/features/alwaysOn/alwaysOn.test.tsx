@@ -1,4 +1,4 @@
-// What the move dialog and Automation say about notifications and about a host that is gone.
+// Warnings about missing notifications and an unreachable host, in the move dialog and on the Automation page.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'

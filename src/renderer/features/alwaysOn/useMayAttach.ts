@@ -1,4 +1,4 @@
-// Whether an always-on host can be chosen here: by an admin, in a Swarmdeck that is not such a host itself.
+// Only an admin can configure an always-on host, and only from an instance that is not one itself.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery, backgroundQuery } from '../../api/queries.ts'

@@ -1,4 +1,4 @@
-// What runs by itself in this cluster, when next, and how it went.
+// Lists the cluster's automation rules with their last and next runs.
 import { Button, Menu, Switch } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
@@ -100,7 +100,7 @@ export function AutomationPage() {
     <Switch
       size="xs"
       label="Follow autoscaler labels"
-      title="Scales services by load that have the label swarm.autoscaler=true."
+      title="Autoscales services that have the label swarm.autoscaler=true."
       checked={value?.followsLabels === true}
       disabled={value === null || (blocked ?? beyond) !== null}
       onChange={(event) => void follow(event.currentTarget.checked)}
@@ -143,10 +143,10 @@ export function AutomationPage() {
       }
       create={create}
       error={error}
-      loading={value === null ? 'Reading the rules' : null}
+      loading={value === null ? 'Loading rules' : null}
       empty={
-        <EmptyState title="Nothing runs by itself yet" action={<Proposals />}>
-          A rule does what you would do by hand, on a schedule or when something happens.
+        <EmptyState title="No automation rules yet" action={<Proposals />}>
+          A rule runs actions for you, on a schedule or in response to an event.
         </EmptyState>
       }
     />

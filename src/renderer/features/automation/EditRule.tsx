@@ -59,7 +59,7 @@ const SPECIAL_TRIGGERS = [
     value: 'load',
     label: 'By load',
     kind: 'service.scale',
-    error: 'A rule by load scales one service and does nothing else.',
+    error: 'A load rule must have exactly one action, which scales a service.',
   },
   {
     value: 'commit',
@@ -98,7 +98,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
   const [initialTrigger] = useState(read.typed)
   const trigger = read.typed.kind
   const actions = steps.flatMap((step) => step.actions)
-  // A new rule answers every alert, also one that starts during a run.
+  // By default, a new rule handles every alert, including those that fire during a run.
   const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
 
   const save = useMutation({
@@ -342,7 +342,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
       )}
       {trigger !== 'load' && hasValidSteps && <CommandLine commands={actions.flatMap(commandLine)} folded />}
       {otherError !== null && <ErrorNotice error={otherError} />}
-      <div className={`${dialog.foot} ${classes.foot}`}>
+      <div className={`${dialog.foot} ${classes.footer}`}>
         <span className={dialog.note}>
           {rule.id !== undefined && (
             <Button

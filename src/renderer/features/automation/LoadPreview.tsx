@@ -1,4 +1,4 @@
-// What a rule by load would have done in the past, told while it is edited: the load and the replicas it would have run.
+// Charts the past load and the replicas that the rule being edited would have run.
 import { SegmentedControl } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
@@ -11,7 +11,6 @@ import { LinePlot } from '../../ui/chart/LinePlot.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import classes from './Automation.module.css'
 
-/** What is scaled. */
 export interface Scaled {
   readonly connectionId: string
   readonly service: string
@@ -31,18 +30,18 @@ export function LoadPreview({ connectionId, service, when }: Scaled & { readonly
     placeholderData: keepPreviousData,
   })
   return (
-    <div className={classes.past} aria-live="polite">
+    <div className={classes.history} aria-live="polite">
       <div>
         <span>
           {error !== null
-            ? `What it would have done is not known: ${errorData(error).message}`
+            ? `The preview is unavailable: ${errorData(error).message}`
             : data === undefined
-              ? 'Reading the history…'
+              ? 'Loading history…'
               : inWords(data, range)}
         </span>
         <SegmentedControl
           size="xs"
-          aria-label="Past"
+          aria-label="Time range"
           data={[...ranges]}
           value={range}
           onChange={(value) => setRange(value)}
@@ -56,7 +55,7 @@ export function LoadPreview({ connectionId, service, when }: Scaled & { readonly
 const isKnown = ({ needed }: Preview): boolean => needed.some((value) => value !== null)
 
 function inWords(past: Preview, range: 'day' | 'week'): string {
-  if (!isKnown(past)) return 'Nothing is recorded yet to try it on.'
+  if (!isKnown(past)) return 'No metrics have been recorded yet for a preview.'
   const { replicas } = past
   const [least, most] = [Math.min(...replicas), Math.max(...replicas)]
   const changes = replicas.filter((count, at) => at > 0 && count !== replicas[at - 1]).length
@@ -83,7 +82,7 @@ function Past({ past: { times, needed, replicas } }: { readonly past: Preview })
       </div>
       <figcaption>
         <span data-line="load">Load, in replicas</span>
-        <span data-line="replicas">Replicas by this rule</span>
+        <span data-line="replicas">Replicas with this rule</span>
         <span>up to {top}</span>
       </figcaption>
     </figure>

@@ -1,4 +1,4 @@
-// What most clusters want to have done by itself: each is one click away while there is no rule yet.
+// Suggests common rules while the cluster has none.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { IconArrowsDiagonal, IconDeviceFloppy, IconTag, IconTrash } from '@tabler/icons-react'

@@ -76,7 +76,7 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
       <div className={classes.runs}>
         <ProblemNotice rule={rule} />
         {error !== null && <ErrorNotice error={error} title="The runs could not be read." />}
-        {value === null && error === null && <LoadingRows label="Reading the runs" rows={3} />}
+        {value === null && error === null && <LoadingRows label="Loading runs" rows={3} />}
         {value?.runs.length === 0 && (
           <p className={classes.noRuns}>
             <b>No runs yet.</b> {describeFirstRun(rule)}
@@ -95,7 +95,7 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
 
 function describeFirstRun({ on, when, nextAt }: RuleRow): string {
   if (!on) return 'The rule is off.'
-  if (when.kind === 'alert') return 'The rule runs when its alert starts.'
+  if (when.kind === 'alert') return 'The rule runs when its alert fires.'
   if (when.kind === 'commit') return 'The rule runs on the next commit that changes the stack.'
   if (when.kind === 'load') return 'The rule runs when the load needs more or fewer replicas.'
   return nextAt === null ? '' : `The first run is on ${formatDay(nextAt, when.timeZone)} (${when.timeZone}).`

@@ -1,4 +1,4 @@
-// Where rules run: on a machine that is always on, or only while a program is open.
+// Shows whether rules run on an always-on host or only while Swarmdeck is open.
 import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { Link } from 'react-router'
@@ -28,7 +28,7 @@ export function RunsOn({ missed, children }: { readonly missed: number; readonly
         </StatusWord>
       ) : (
         <StatusWord status={alwaysOn === null ? 'warn' : alwaysOn.reachable === false ? 'bad' : 'idle'}>
-          These rules run only while {other ?? 'Swarmdeck'} is running on this machine.
+          These rules run only while {other ?? 'Swarmdeck'} is running on this computer.
           {missed > 0 && ` ${missed} ${missed === 1 ? 'run was' : 'runs were'} missed.`}
           {alwaysOn?.reachable === true && (
             <>

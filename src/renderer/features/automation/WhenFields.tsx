@@ -1,4 +1,4 @@
-// When something runs: in plain words with the next times, or once an alert begins.
+// Form fields for a rule's trigger: a schedule with its next run times, an alert, or load.
 import { Checkbox, NumberInput, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useMemo } from 'react'
 import { byLoad } from '../../../shared/model/automation.ts'
@@ -17,7 +17,7 @@ const whenKinds = [
   { value: 'alert', label: 'When…' },
 ] as const
 
-/** Alerts are of all stacks. */
+/** Stack-scoped tokens cannot use alert triggers, because alerts cover all stacks. */
 export function useWhenKinds() {
   const isWhole = useStacksBlock() === null
   return whenKinds.filter(({ value }) => isWhole || value !== 'alert')
@@ -25,13 +25,13 @@ export function useWhenKinds() {
 
 interface WhenChoiceProps {
   readonly read: WhenRead
-  /** The one service that it scales, whose load may decide. */
+  /** Set if the action scales exactly one service, which enables the load trigger. */
   readonly scaled?: Scaled | null
   /** Marks a missing value as an error. */
   readonly isSubmitted?: boolean
 }
 
-/** At once, or by a rule: stands in the dialog of each action that may run by itself. */
+/** Chooses between running now and creating a rule. Shown in the dialog of every action that can be automated. */
 export function WhenChoice({ read, scaled = null }: WhenChoiceProps) {
   const kinds = useWhenKinds()
   return (
@@ -151,7 +151,7 @@ function LoadFields({ read: { typed, change, when }, scaled }: WhenChoiceProps) 
       {number('max', 'Max replicas')}
       <p>
         The target is a percentage of a task’s limit, or of its node if it has no limit. The service scales up
-        at once, and scales down after the load has stayed low for 5 minutes.
+        immediately, and scales down after the load has stayed low for 5 minutes.
       </p>
       {scaled && when?.kind === 'load' && <LoadPreview {...scaled} when={when} />}
     </div>
@@ -166,8 +166,8 @@ function AlertSelect({ read: { typed, change }, isSubmitted }: WhenChoiceProps) 
   }))
   return (
     <Select
-      label="When this alert begins"
-      description="Limits and durations are those of the alert’s rule, on the page Alerts."
+      label="When this alert fires"
+      description="Thresholds and durations are set in the alert rule on the Alerts page."
       placeholder="Choose an alert"
       data={choices}
       value={typed.alertRule}

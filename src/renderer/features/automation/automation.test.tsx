@@ -226,7 +226,7 @@ describe('the rule editor', () => {
     ])
   })
 
-  it('shows a refusal at its action', async () => {
+  it('shows a validation error next to its action', async () => {
     const refuse = () => Promise.reject(new AppError('input.invalid', 'Refused.', { field: 'actions.1' }))
     await edit(
       { actions: [scale, { kind: 'service.restart', service: 'api' }] },
@@ -238,7 +238,7 @@ describe('the rule editor', () => {
     expect(screen.getByLabelText('Name')).toHaveValue('Daily')
   })
 
-  it('refuses a rule by load that does more than scale one service', async () => {
+  it('rejects a load rule that does more than scale one service', async () => {
     const changes = await edit({ when: { kind: 'load', figure: 'cpu', target: 60, min: 2, max: 4 } })
     await press('Add action…')
     await choose('What it does', 'Free space')

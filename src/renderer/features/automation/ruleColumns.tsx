@@ -1,4 +1,3 @@
-// The columns of the table of rules.
 import { Button, Switch } from '@mantine/core'
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
@@ -23,7 +22,7 @@ const kindWords = {
   load: 'By load',
 } as const
 
-/** What needs a look first. */
+/** Most urgent first. */
 const states = ['Failed', 'Blocked', 'Running', 'Active', 'Off']
 
 export const ruleFacets: readonly Facet<RuleRow>[] = [
@@ -31,7 +30,7 @@ export const ruleFacets: readonly Facet<RuleRow>[] = [
   { id: 'kind', label: 'Kind', kind: 'menu', of: ({ when }) => kindWords[when.kind] },
 ]
 
-/** Where no time is known. */
+/** For triggers that have no scheduled time. */
 const nextWords = {
   alert: 'on the next alert',
   commit: 'on the next commit',
@@ -150,7 +149,7 @@ function OnSwitch({ rule: { id, name, on, fromLabels } }: { readonly rule: RuleR
       className={classes.switch ?? ''}
       checked={on}
       disabled={fromLabels || blocked !== null}
-      aria-label={`Run “${name}” by itself`}
+      aria-label={`Run “${name}” automatically`}
       onChange={(event) => {
         client.automation.change({ id, to: { on: event.currentTarget.checked } }).catch(tellFailure)
       }}

@@ -1,4 +1,4 @@
-// What keeps a rule from its work, and what the user can do about it, chosen by the problem's code.
+// Shows why a rule is blocked and how to fix it.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { AutomationState, RuleProblem } from '../../../shared/model/automation.ts'

@@ -35,7 +35,7 @@ test('an added service gets the policy, but not the image or the failed versions
   expect(actions).toEqual([web, update('api', { withRegistryAuth: true })])
 })
 
-test('nodes that are drained in one step know of each other', () => {
+test('nodes that are drained in one step reference each other', () => {
   const step = onlyStep({ kind: 'node.drain', node: 'n1', together: ['gone'] })
   expect(withTargets(step, ['n1', 'n2'], []).actions).toMatchObject([
     { node: 'n1', together: ['n2'] },

@@ -7,7 +7,7 @@ import { validateAction } from '../actions/validateAction.ts'
 
 export interface RuleStep {
   readonly key: number
-  /** Holds the settings, also while no service or node is selected. */
+  /** Holds the settings, even while no service or node is selected. */
   readonly template: Action
   /** May be invalid while the user types. */
   readonly actions: readonly Action[]

@@ -1,4 +1,4 @@
-// Makes a rule of what the dialog of an action asks for.
+// Lets an action dialog save its actions as a rule instead of running them.
 import { notifications } from '@mantine/notifications'
 import { useMutation } from '@tanstack/react-query'
 import { createContext, useContext } from 'react'
@@ -24,7 +24,7 @@ export interface Later {
   readonly read: WhenRead
   readonly busy: boolean
   readonly error: AppErrorData | null
-  /** @param name of the rule, as in `Restart web` */
+  /** @param name the rule's name, such as `Restart web` */
   readonly save: (name: string, actions: readonly [ActionInput, ...ActionInput[]]) => void
 }
 
@@ -39,7 +39,7 @@ export function useLater(connectionId: string, onSaved: () => void): Later {
       onSaved()
       notifications.show({
         title: `Created the rule “${name}”`,
-        // Notices stand outside of the router.
+        // Notifications are rendered outside the router, so this cannot be a Link.
         message: <a href={`#${address.automation(connectionId)}`}>Open Automation</a>,
       })
     },
@@ -51,7 +51,7 @@ export function useLater(connectionId: string, onSaved: () => void): Later {
     busy: add.isPending,
     error: add.error === null ? null : errorData(add.error),
     save: (name, actions) => {
-      // It is to hold for whatever is there by then.
+      // Drop the expected current values, because they may have changed by the time the rule runs.
       const wanted = withoutFrom(actions).map((each) => action.parse(each))
       if (apply !== null) return apply(wanted)
       const { when } = read
@@ -61,7 +61,7 @@ export function useLater(connectionId: string, onSaved: () => void): Later {
       const title = isByLoad
         ? `Scale ${first.service} between ${when.min} and ${when.max}`
         : (ruleName ?? name)
-      // Each alert that begins is answered.
+      // Wait rather than skip, so that every alert is handled.
       const overlap = when.kind === 'alert' ? 'wait' : 'skip'
       add.mutate({ connectionId, name: title, on: true, when, actions: wanted, overlap })
     },

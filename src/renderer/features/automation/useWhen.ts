@@ -1,4 +1,4 @@
-// When a rule runs, as it is being typed: the schedule is read by the program, which also knows its next times.
+// Form state for a rule's trigger. The main process parses the schedule and computes its next run times.
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { createContext, useContext, useState } from 'react'
@@ -9,23 +9,23 @@ import { errorData } from '../../api/followStream.ts'
 import { scheduleQuery } from '../../api/queries.ts'
 
 export interface WhenTyped {
-  /** `now`: at once, and no rule. */
+  /** `now` runs the action immediately and creates no rule. */
   readonly kind: 'now' | AutomationRule['when']['kind']
   readonly text: string
   readonly timeZone: string
   readonly catchUp: boolean
-  /** Id of the alert's rule. */
+  /** The id of the alert rule. */
   readonly alertRule: string | null
-  /** As typed: it may not be right. */
+  /** May be invalid while the user types. */
   readonly load: Omit<ByLoad, 'kind'>
 }
 
 export interface WhenRead {
   readonly typed: WhenTyped
   readonly change: (part: Partial<WhenTyped>) => void
-  /** Null while it is not right, or not read yet. */
+  /** Null while the input is invalid or not parsed yet. */
   readonly when: AutomationRule['when'] | null
-  /** ISO times. */
+  /** The next run times, as ISO timestamps. */
   readonly next: readonly string[]
   readonly error: AppErrorData | null
 }
@@ -33,7 +33,7 @@ export interface WhenRead {
 export const typingMs = 250
 export const here = Intl.DateTimeFormat().resolvedOptions().timeZone
 
-/** What is chosen first in the dialog of an action. */
+/** The trigger that is preselected in an action dialog. */
 export const FirstWhen = createContext<WhenTyped['kind']>('now')
 
 export function useWhen(before?: AutomationRule['when']): WhenRead {

@@ -1,4 +1,4 @@
-// When a rule runs, in words.
+// Formats the triggers, run times and status of automation rules.
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { AutomationRule, AutomationState, Schedule } from '../../../shared/model/automation.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
@@ -11,7 +11,7 @@ const DAY_FORMAT = {
   minute: '2-digit',
 } as const
 
-/** As in `Thu 24 December, 08:00`. The default time zone is this computer's. */
+/** For example, `Thu 24 December, 08:00`. The default time zone is this computer's. */
 export const formatDay = (iso: string, timeZone?: string): string =>
   new Date(iso).toLocaleString('en-GB', { ...DAY_FORMAT, timeZone }).replace(' at ', ', ')
 
@@ -19,7 +19,7 @@ export const formatSchedule = ({ words, timeZone }: Schedule): string => `${word
 
 const minuteMs = 60_000
 
-/** As in `in 15 h`. */
+/** For example, `in 15 h`. */
 export function inTime(iso: string, now: number): string {
   const minutes = Math.round((Date.parse(iso) - now) / minuteMs)
   if (minutes < 1) return 'now'
