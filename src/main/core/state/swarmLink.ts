@@ -42,14 +42,14 @@ export interface SwarmLinkParts {
 export const failoverTiming = {
   /** A manager that responded this recently may only be restarting, so failover waits. */
   patience: 4_000,
-  /** The delay between two searches. Doubles up to `maxSearchDelay`. */
+  /** The delay between two searches. Doubles up to `longestRest`. */
   rest: 5_000,
   longestRest: 60_000,
   /** How often the saved manager is checked once it responds again. */
   check: 2_000,
   /** The saved manager must be stable this long before failback, because a restarting manager can flap. */
   steady: 15_000,
-  /** Each failure within `flapWindow` after a failback doubles `stablePeriod`, up to this limit. */
+  /** Each failure within `remembered` after a failback doubles `steady`, up to this limit. */
   longestSteady: 300_000,
   remembered: 600_000,
   /** After failback, requests on the old connection get this long to finish. */
