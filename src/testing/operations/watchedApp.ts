@@ -1,4 +1,4 @@
-// For tests of secrets: the whole application on an engine that is not there, and everything anybody could see or read of it.
+// For secret leak tests: runs the whole app against a fake engine and captures all of its output.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { HandlerContext } from '../../shared/contract/index.ts'
@@ -14,7 +14,7 @@ export const context: HandlerContext = {
   caller: { via: 'rest', user: 'ana' },
 }
 
-/** What a link and a live picture ask besides. */
+/** Responses that the connection and the cluster feed need. */
 const surroundings: Readonly<Record<string, unknown>> = {
   '/version': { Version: '26.1', ApiVersion: '1.45', MinAPIVersion: '1.24' },
   '/_ping': 'OK',
@@ -24,7 +24,7 @@ const surroundings: Readonly<Record<string, unknown>> = {
   '/events': '',
 }
 
-/** The engine's answer to what everybody asks; `more` by path. */
+/** @param bodies additional response bodies by path */
 export const answerOf =
   (more: Readonly<Record<string, unknown>> = {}) =>
   ({ path }: { readonly path: string }): { readonly body: unknown } | undefined => {
@@ -36,19 +36,18 @@ export interface WatchedApp {
   readonly app: App
   readonly fake: FakeSwarm
   readonly connectionId: string
-  /** All that anybody could see: answers, refusals, operations. */
+  /** Everything that a client could see: responses, errors and operations. */
   readonly seen: unknown[]
   readonly logged: readonly string[]
-  /** Everything in the data folder, byte by byte. */
+  /** The raw contents of all files in the data folder. */
   readonly lying: () => string
-  /** Asks, and notes the answer or the refusal as seen. */
+  /** Sends a request and adds its response or error to `seen`. */
   readonly attempt: (ask: () => Promise<unknown>) => Promise<void>
-  /** Previews the action, then runs it. */
   readonly tell: (input: ActionInput) => Promise<void>
   readonly close: () => Promise<void>
 }
 
-/** Opens the application in a folder of its own, connected to the stand-in, which answers as given. */
+/** Starts the app in its own data folder, connected to a fake swarm. */
 export async function watchedApp(intercept: FakeSwarm['intercept']): Promise<WatchedApp> {
   const fake = await fakeSwarm()
   fake.intercept = intercept

@@ -1,4 +1,4 @@
-// What happened in all clusters: recorded while they are connected, and told to whoever looks, whether they are or not.
+// The activity history of all clusters. It is recorded while a cluster is connected, and readable at any time.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
 import type { Log } from '../../core/deps.ts'
@@ -10,21 +10,21 @@ import type { ActivityBook, ActivityFilter } from './activityBook.ts'
 import { recordCluster, type ContainerEnd } from './recordCluster.ts'
 
 export interface ActivityParts {
-  /** Of a demo: what happens there is gone with it. */
+  /** A demo cluster gets an in-memory store. */
   readonly bookOf: (connectionId: string) => ActivityBook
-  /** The swarm that a connection led to last. */
+  /** The id of the swarm that the connection last reached. */
   readonly swarmOf: (connectionId: string) => string | null
   readonly containerEnd: (connectionId: string, taskId: string, signal: AbortSignal) => Promise<ContainerEnd>
   readonly log: Log
 }
 
-/** For what the engine still knows, once a connection stands; milliseconds. */
+/** How long a read waits for Docker's past events to be imported. */
 const longestMs = 5_000
 
 export class Activity {
   readonly #parts: ActivityParts
   readonly #listeners = new Map<string, Set<(events: readonly SwarmEvent[]) => void>>()
-  /** Connections whose record is complete up to now. */
+  /** Connections whose history is up to date. */
   readonly #complete = new Set<string>()
 
   constructor(parts: ActivityParts) {
@@ -70,7 +70,7 @@ export class Activity {
     return swarmId === null ? [] : this.#parts.bookOf(connectionId).list(swarmId, filter)
   }
 
-  /** The same once what the engine still knows of an open connection is in it, or it takes too long. */
+  /** Like `list`, but first waits a limited time for Docker's past events to be imported. */
   async listWhole(connectionId: string, filter: ActivityFilter, signal: AbortSignal): Promise<SwarmEvent[]> {
     const changed = new Pulse()
     const stop = this.#listen(connectionId, () => changed.beat())
@@ -89,7 +89,7 @@ export class Activity {
     return this.#parts.bookOf(connectionId).exitsSince(swarmId, serviceId, since)
   }
 
-  /** The newest past events, then each as it is recorded. Exits in a row come again with each, under the same id. */
+  /** Yields recent events, then new ones. A series of exits is sent again under the same id each time it grows. */
   async *watch(
     connectionId: string,
     filter: ActivityFilter,

@@ -1,4 +1,3 @@
-// The record: each thing once, exits in a row as one event, bounded whatever a crash loop brings, and honest about gaps.
 import type { DatabaseSync } from 'node:sqlite'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -30,7 +29,7 @@ const event = (id: string, at: number, part: Partial<SwarmEvent> = {}): SwarmEve
   attributes: {},
   ...part,
 })
-/** Ended so many milliseconds after `now`. */
+/** `at` is in milliseconds after `now`. */
 const exit = (id: number, at: number, ranMs = 43_000): Exit =>
   exitOf(
     sampleTask({
@@ -55,7 +54,7 @@ const countSince = (since: number): number => {
   return (list.at(-1)?.number ?? before) - before
 }
 
-it('has what is told twice, or by two programs, once', () => {
+it('stores an event once, even if two processes report it', () => {
   const other = activityBook(database)
   book.add('swarm', [event('a', now, { text: 'first' })])
   const both = other.add('swarm', [event('a', now), event('b', now + 1)])
@@ -68,7 +67,7 @@ it('has what is told twice, or by two programs, once', () => {
   expect(countSince(0)).toBe(3)
 })
 
-it('tells exits in a row as one event, with the time that the last task ran', () => {
+it('merges consecutive exits into one event, with the runtime of the last task', () => {
   add([exit(1, 0)])
   add([exit(2, minute), exit(3, 2 * minute)])
   add([exit(4, 60 * minute)])
@@ -78,13 +77,13 @@ it('tells exits in a row as one event, with the time that the last task ran', ()
   ])
 })
 
-it('is told by the clock of this machine', () => {
+it('converts times to the local clock', () => {
   add([exit(1, 10 * minute)], 10 * minute)
   expect(book.list('swarm', { limit: 1 })[0]?.at).toBe(new Date(now).toISOString())
 })
 
-describe('a crash loop of days', () => {
-  it('neither fills the disk nor pushes out updates, and its number stays right', () => {
+describe('a crash loop that lasts for days', () => {
+  it('does not fill the disk or evict updates, and keeps the correct count', () => {
     const all = loop(6000, (5 * 60_000) / 10)
     book.add('swarm', [event('update', now - 5 * 24 * 60 * minute)])
     for (let from = 0; from < all.length; from += 100) add(all.slice(from, from + 100))
@@ -92,14 +91,14 @@ describe('a crash loop of days', () => {
     expect(rows).toBeLessThan(2000)
     expect(countSince(0)).toBe(6000)
     const day = countSince(now - 24 * 60 * minute)
-    // To the hour.
+    // Accurate to one hour.
     expect(Math.abs(day - 2880)).toBeLessThanOrEqual(120)
     const events = book.list('swarm', { limit: 10 })
     expect(events.map(({ type }) => type)).toEqual(['service', 'task'])
     expect(events[1]?.text).toContain('failed 6000 times in 50 h')
   })
 
-  it('is known with its length after a restart of the program', () => {
+  it('keeps its restart count after Swarmdeck restarts', () => {
     const tasks = loop(900, minute).map(({ taskId, at, createdAt }) =>
       sampleTask({
         id: taskId,
@@ -127,7 +126,7 @@ describe('a crash loop of days', () => {
   })
 })
 
-it('says where it begins, and of which times it knows nothing', () => {
+it('marks the start of the history and its gaps', () => {
   const hour = 60 * minute
   book.watched('swarm', now - 5 * hour, now - 4 * hour)
   book.watched('swarm', now - 4 * hour, now - 3 * hour)

@@ -1,5 +1,5 @@
-// The record of what happened in each swarm, for an engine remembers only its last few hundred events and a few tasks of each
-// replica. Each thing has a key of its own, so it is there once, however often it is told and by whichever program.
+// Stores each swarm's history, because Docker keeps only a few hundred events and a few tasks per replica.
+// Entries have stable keys, so they are stored once even if several processes report them.
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
 import { z } from 'zod'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
@@ -8,11 +8,11 @@ import { mostExits, noExits, type Exit, type Exits } from '../../core/state/heal
 import { inStore } from '../../core/store/database.ts'
 import { exitsInWords } from './exitsInWords.ts'
 
-/** What is asked for: of one service, node or other object by its name, or all. Times in milliseconds. */
+/** `name` limits the result to one service, node or other object. `since` is in milliseconds. */
 export interface ActivityFilter {
   readonly name?: string | undefined
   readonly since?: number | undefined
-  /** The newest so many. */
+  /** The newest events are returned. */
   readonly limit: number
 }
 
@@ -20,43 +20,42 @@ export interface NewExits {
   readonly service: { readonly id: string; readonly name: string }
   /** Oldest first. */
   readonly exits: readonly Exit[]
-  /** Milliseconds that the clock of the swarm is ahead of this machine's. */
+  /** How far the swarm's clock is ahead of this computer's. */
   readonly ahead: number
   readonly nodeName: (id: string) => string | undefined
 }
 
-/** Every function throws `store.failed` where SQLite fails. */
+/** Every function throws `store.failed` if SQLite fails. */
 export interface ActivityBook {
-  /** What another program wrote already stays. @returns them as they are in the record */
+  /** Does not overwrite events that another process has written. @returns the events as stored */
   add(swarmId: string, events: readonly SwarmEvent[]): SwarmEvent[]
-  /** Exits of a service in a row are one event. @returns these events, as far as they go now */
+  /** Consecutive exits of a service are merged into one event. @returns the updated events */
   addExits(swarmId: string, exits: readonly NewExits[]): SwarmEvent[]
-  /** Oldest first, with the times of which nothing is known. */
+  /** Oldest first. Includes markers for the periods that were not recorded. */
   list(swarmId: string, filter: ActivityFilter): SwarmEvent[]
-  /** The latest exits of each service, by its id. */
+  /** The latest exits of each service, by service id. */
   exitsOf(swarmId: string): Map<string, Exits>
-  /** When tasks of a service ended unasked since then, by this machine's clock. */
+  /** A service's unexpected task exits. Times use this computer's clock. */
   exitsSince(swarmId: string, serviceId: string, since: number): MetricsHistory['exits']
-  /** The swarm was watched from then to then. */
   watched(swarmId: string, since: number, until: number): void
-  /** When it was watched last; null where it never was. */
+  /** Null if the swarm was never watched. */
   watchedUntil(swarmId: string): number | null
 }
 
 const dayMs = 24 * 3_600_000
 const keptMs = 400 * dayMs
-/** Of one swarm: a year of fifty updates a day. */
+/** Per swarm. Enough for a year of 50 updates a day. */
 const mostEvents = 20_000
 /** As far as charts go back. */
 const exitsKeptMs = 31 * dayMs
-/** Of one swarm, whatever happens. */
+/** A hard limit per swarm. */
 const mostExitRows = 100_000
-/** What is old is let go after so many writes, and the exits of one service after so many of them. */
+/** Old rows are pruned per swarm, and exits are downsampled per service. */
 const tidiedEvery = 20_000
 const thinnedEvery = 500
-/** Exits of a service with a longer pause between two of them are two events. */
+/** After a longer pause, the next exit starts a new event. */
 const seriesMs = 10 * 60_000
-/** Shorter ones are no gap. */
+/** Shorter interruptions are not shown as gaps. */
 const shortestGapMs = 60_000
 
 const count = z.object({ restarts: z.number(), atLeast: z.boolean() })
@@ -82,17 +81,17 @@ const exitRow = z
 const spanRow = z.object({ since: z.number(), until: z.number() })
 
 export function activityBook(database: DatabaseSync): ActivityBook {
-  /** Since the last tidying, by swarm, and by service. */
+  /** Writes since the last cleanup, by swarm id or service id. */
   const written = new Map<string, number>()
   const isDue = (id: string, size: number, every: number): boolean => {
-    // Also with the first write of a program: an earlier one may have ended before it was due.
+    // The first write is always due, because the previous process may have exited before its cleanup.
     const count = (written.get(id) ?? every) + size
     written.set(id, count >= every ? 0 : count)
     return count >= every
   }
 
   const write = <T>(swarmId: string, size: number, work: () => T): T =>
-    inStore('record what happened', () => {
+    inStore('record the activity', () => {
       database.exec('BEGIN IMMEDIATE')
       try {
         const result = work()
@@ -122,7 +121,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
     }
   }
 
-  /** Of exits long ago, the first one of each hour stays: it knows how many there were before it. */
+  /** Keeps only the first old exit of each hour. Its sequence number preserves the total count. */
   const thinOut = (swarmId: string, serviceId: string): void => {
     database
       .prepare(
@@ -217,7 +216,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
       })
     },
     list: (swarmId, { name, since = 0, limit }) =>
-      inStore('read what happened', () => {
+      inStore('read the activity', () => {
         const values: SQLInputValue[] = [swarmId, since]
         if (name !== undefined) values.push(name)
         const events = database
@@ -233,7 +232,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
         return [...events, ...gapsIn(swarmId, from)].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
       }),
     exitsOf: (swarmId) =>
-      inStore('read what happened', () => {
+      inStore('read the activity', () => {
         const rows = database
           .prepare(
             `SELECT service_id, at, number, document FROM (
@@ -251,7 +250,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
         )
       }),
     exitsSince: (swarmId, serviceId, since) =>
-      inStore('read what happened', () => {
+      inStore('read the activity', () => {
         const rows = database
           .prepare(
             `SELECT service_id, at, number, document FROM task_exits
@@ -280,7 +279,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
         }
       }),
     watched: (swarmId, since, until) =>
-      inStore('record what happened', () => {
+      inStore('record the activity', () => {
         const { changes } = database
           .prepare(
             `UPDATE watched_times SET until = max(until, ?3) WHERE swarm_id = ?1 AND since =
@@ -291,7 +290,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
           database.prepare('INSERT OR REPLACE INTO watched_times VALUES (?, ?, ?)').run(swarmId, since, until)
       }),
     watchedUntil: (swarmId) =>
-      inStore('read what happened', () => {
+      inStore('read the activity', () => {
         const row = database
           .prepare('SELECT max(until) AS until FROM watched_times WHERE swarm_id = ?')
           .get(swarmId)
@@ -300,7 +299,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
   }
 }
 
-/** @param since null where the record begins */
+/** @param since null for the start of the history */
 function gap(since: number | null, until: number): SwarmEvent {
   return {
     id: `gap-${until}`,
@@ -309,7 +308,7 @@ function gap(since: number | null, until: number): SwarmEvent {
     action: since === null ? 'begin' : 'gap',
     actorId: '',
     actorName: 'Swarmdeck',
-    text: since === null ? 'began to record this swarm' : 'was not connected, so there is no record',
+    text: since === null ? 'started recording this swarm' : 'was not connected, so nothing was recorded',
     tone: 'idle',
     attributes: since === null ? {} : { since: new Date(since).toISOString() },
   }

@@ -1,22 +1,22 @@
-// What an update changed, in words. They are kept on the disk, so a value that may be a secret is not among them.
+// Describes what an update changed. The text is stored on disk, so values that may be secret are omitted.
 import type { PlanField } from '../../../shared/model/stack.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { recordOf } from '../../../shared/util/json.ts'
 import { canonical, fieldDiff, hidden, serviceFields, type NetworkNames } from '../services/index.ts'
 
-/** As in `image web:1.0 → web:2.0`. @param before PreviousSpec of the engine @param after Spec */
+/** As in `image web:1.0 → web:2.0`. @param before PreviousSpec @param after Spec */
 export function serviceChanges(before: unknown, after: unknown, networks: NetworkNames): string[] {
   const [was, is] = [before, after].map((spec) => serviceFields(canonical(recordOf(spec), networks)))
   if (was === undefined || is === undefined) return []
   return (
     fieldDiff(was, is, undefined)
-      // They come with the image.
+      // Platforms change along with the image.
       .fields.filter(({ name }) => !name.startsWith('platforms.'))
       .map(inWords)
   )
 }
 
-/** People write passwords into these, too, and nothing tells which word is one. */
+/** These fields can contain passwords, and there is no way to detect which part is one. */
 const mayHoldSecrets = /^(?:command|entrypoint|healthcheck\.test|deploy\.labels\.swarmdeck\.app\.previews)$/
 const longest = 80
 
@@ -31,13 +31,13 @@ function inWords({ name, now, after }: PlanField): string {
 
 const short = (value: string): string => (value.length > longest ? `${value.slice(0, longest)}…` : value)
 
-/** A tag says enough, unless it stays and means another image. */
+/** Shows the digests only if the tag is unchanged. */
 export function imagesApart(before: string, after: string): string {
   const [was, is] = [before, after].map((image) => image.replace(/@sha256:.*$/, ''))
   return was === is ? `${before} → ${after}` : `${was} → ${is}`
 }
 
-/** What the engine does not say of a node's update, as in `label zone set to b`. */
+/** Details that Docker's node events omit, such as `label zone set to b`. */
 export function nodeChanges(before: SwarmNode, after: SwarmNode): string[] {
   const names = new Set([...Object.keys(before.labels), ...Object.keys(after.labels)])
   const labels = [...names].flatMap((name) => {

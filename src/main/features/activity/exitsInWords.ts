@@ -1,13 +1,13 @@
-// What is said of tasks that ended unasked: one, or several in a row.
+// Builds the activity event for one or several consecutive unexpected task exits.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { Exit } from '../../core/state/health/restarts.ts'
 
 export interface ExitFacts {
   readonly service: { readonly id: string; readonly name: string }
-  /** By this machine's clock; milliseconds. */
+  /** In milliseconds, by this computer's clock. */
   readonly at: number
   readonly node: string | undefined
-  /** Those before it, as this function told them. */
+  /** The event for the preceding exits, if this exit continues a series. */
   readonly series: SwarmEvent | null
 }
 
@@ -36,9 +36,9 @@ function endInWords({ ran, why, startedAt, at }: Exit, node: string | undefined)
   const code = /^Exits with code (.+?)(?: right after start)?$/.exec(why)?.[1]
   if (code !== undefined) return `exited with code ${code}${after}${on}`
   if (why === 'Out of memory') return `ran out of memory${after}${on}`
-  if (/ends by itself/.test(why)) return `ended by itself (exit code 0)${after}${on}`
+  if (/exits on its own/.test(why)) return `exited on its own (exit code 0)${after}${on}`
   const reason = why.charAt(0).toLowerCase() + why.slice(1)
-  return `${ran ? 'ended' : 'could not start'}${after}${on}: ${reason}`
+  return `${ran ? 'stopped' : 'could not start'}${after}${on}: ${reason}`
 }
 
 /** As in `43 s`, `12 min` or `3 h`. */

@@ -1,4 +1,4 @@
-// The cluster as a whole: figures and health come from the live picture, which is as true as a reading of its own.
+// Cluster-wide handlers. Statistics and health come from the live cluster state, so they need no extra reads.
 import { byName } from '../../../shared/text/byName.ts'
 import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -63,7 +63,7 @@ export function clusterHandlers(
     try {
       await synced(connectionId, signal)
     } catch (error) {
-      // What was recorded can be read while the cluster is away.
+      // The stored history is still readable while the cluster is unreachable.
       const recorded = activity.list(connectionId, filter)
       if (recorded.length === 0) throw error
       return recorded
@@ -80,7 +80,7 @@ export function clusterHandlers(
     const keeps = (event: SwarmEvent): boolean => isOwn(own, connectionId, event)
     const past = activity.list(connectionId, { ...filter, limit: mostSifted }).filter(keeps)
     const coming = activity.watch(connectionId, { ...filter, limit: 0 }, signal)
-    // It listens from its first step on.
+    // The generator subscribes on its first `next()`, so call that before yielding the past events.
     let next = coming.next()
     try {
       if (filter.limit > 0) yield* past.slice(-filter.limit)
@@ -92,10 +92,10 @@ export function clusterHandlers(
   }
 }
 
-/** Among so many of the latest events, those of some stacks are looked for. */
+/** For a token limited to some stacks, this many recent events are searched. */
 const mostSifted = 5000
 
-/** Times of which nothing is known concern everybody. */
+/** Gap markers are visible to every caller. */
 function isOwn(own: OwnStacks, connectionId: string, { type, actorName }: SwarmEvent): boolean {
   if (type === 'node' || type === 'other') return false
   return type === 'record' || own.has(connectionId, parts(type === 'task' ? 'service' : type, actorName))

@@ -10,7 +10,6 @@ import { clusterHandlers } from './handlers.ts'
 export type { Activity } from './activity.ts'
 
 interface ActivityFeatureDeps {
-  /** Records an out-of-memory kill. */
   readonly noteKill: (connectionId: string, serviceId: string, at: number) => void
 }
 
@@ -21,7 +20,7 @@ export function createActivityFeature(
   const recorded = activityBook(store.database)
   let recordedOfDemo: ActivityBook | null = null
   const activity = new Activity({
-    // Also of a connection that was removed a moment ago.
+    // Must not throw for a connection that was just removed.
     bookOf: (id) =>
       store.connections.list().find((saved) => saved.id === id)?.endpoint.kind === 'demo'
         ? (recordedOfDemo ??= activityBook(passingDatabase()))
@@ -30,7 +29,7 @@ export function createActivityFeature(
     containerEnd: async (id, taskId, signal) => {
       const host = nodeLinks.hostUnlessRefused.bind(nodeLinks)
       const end = await containerEnd({ clusters, nodeLinks: { host } }, id, taskId, signal)
-      // Containers of the demo end as part of the show.
+      // Container exits in the demo are simulated.
       if (end.outOfMemory && !clusters.connection(id).demo) {
         const age = clusterTime(clusters.picture(id)?.info ?? null, Date.now()) - end.endedAt
         noteKill(id, end.serviceId, Date.now() - age)

@@ -1,4 +1,3 @@
-// What is recorded of a cluster while it is watched, and what is made up for after it was not.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { ClusterFeed } from '../../core/state/clusterFeed.ts'
@@ -90,21 +89,21 @@ function watch(): void {
   feeds.push(feed)
   stop = recordCluster({ book, feed, engine: () => fake.engine, log: () => {}, containerEnd, tell: () => {} })
 }
-/** Without what the engine still knew of the time before. */
+/** Excludes events from before the test started. */
 const listed = (): SwarmEvent[] =>
   book.list(swarm.ID, { name: 'read_web', since: begun, limit: 100 }).filter(({ type }) => type === 'service')
 const isWatched = async (): Promise<void> => {
   await eventually(() => expect(book.watchedUntil(swarm.ID)).not.toBeNull())
 }
 
-it('says what an update by somebody else changed, without secrets, and leaves out what is no change', async () => {
+it('records the changes of an external update without secrets, and skips no-op updates', async () => {
   link.connect()
   await isWatched()
   fake.stub('/services', { body: [...services.filter(({ ID }) => ID !== web?.ID), updated] })
   fake.emit(event('update', { 'image.old': 'web:1.0', 'image.new': 'web:2.0' }))
   fake.emit(event('update', { 'updatestate.new': 'updating' }))
   await eventually(() => expect(listed()).toHaveLength(1))
-  // The managers touch it for reasons of their own.
+  // An internal update by the managers.
   fake.emit(event('update'))
   fake.emit(event('update', { 'updatestate.new': 'completed' }))
   await eventually(() => expect(listed().at(-1)?.text).toBe('update completed'))
@@ -116,7 +115,7 @@ it('says what an update by somebody else changed, without secrets, and leaves ou
   expect(JSON.stringify(listed())).not.toMatch(/hunter/)
 })
 
-it('makes up for what happened while it did not run: from the engine’s events, then from how things stand', async () => {
+it('catches up after downtime, from Docker events and from the current state', async () => {
   link.connect()
   await isWatched()
   stop()
@@ -134,7 +133,7 @@ it('makes up for what happened while it did not run: from the engine’s events,
   expect(book.list(swarm.ID, { name: 'old_job', limit: 5 }).at(-1)).toMatchObject({ text: 'removed' })
 })
 
-it('knows how long a task ran and that it ran out of memory, and its restarts also after a restart', async () => {
+it("records a task's runtime and OOM kill, and restores the restart count in a new feed", async () => {
   fake.stub('/tasks', { body: [killed] })
   link.connect()
   const exits = (): SwarmEvent[] =>

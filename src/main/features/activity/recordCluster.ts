@@ -1,4 +1,4 @@
-// Records what happens in one cluster while its link holds, and catches up on what the engine still knows each time it is back.
+// Records a cluster's activity while connected. After each reconnect, imports the events that Docker still has.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { at, recordOf, textOf } from '../../../shared/util/json.ts'
@@ -18,9 +18,9 @@ export interface RecordingParts {
   readonly feed: ClusterFeed
   readonly engine: () => Engine
   readonly log: Log
-  /** How the container of a task ended, from its node. May fail: the node may be out of reach, the container gone. */
+  /** Inspects a task's container on its node. Fails if the node is unreachable or the container is gone. */
   readonly containerEnd: (taskId: string, signal: AbortSignal) => Promise<ContainerEnd>
-  /** Told what is new in the record; nothing: it is complete up to now. */
+  /** Receives newly recorded events. An empty list means that the history has caught up. */
   readonly tell: (events: readonly SwarmEvent[]) => void
 }
 
@@ -30,22 +30,22 @@ export interface ContainerEnd {
   readonly startedAt: number
 }
 
-/** One change has several events. Much later, the engine may know only of the next change; milliseconds. */
+/** One change emits several events. Keep this short, because the next change overwrites PreviousSpec. */
 const gatherMs = 100
-/** Until then it is known whether a task ended because its node restarted; milliseconds. */
+/** It takes this long to learn whether a task exited because its node restarted. */
 const settledMs = 8_000
 const exitsEveryMs = 2_000
-/** How much of the record's end is unknown after a program was killed; milliseconds. */
+/** If Swarmdeck is killed, up to this much of the recorded period is later treated as unwatched. */
 const watchedEveryMs = 30_000
-/** So many services are asked about at once: their ids travel in the address. */
+/** The ids are part of the URL, whose length is limited. */
 const askedTogether = 100
-/** Services and nodes of which it is asked what changed, where many did. */
+/** If more services or nodes changed, the rest get no change details. */
 const mostExplained = 200
-/** Nodes are asked about so many containers a round, each within this time; milliseconds. */
+/** Per round. */
 const mostLookedAt = 5
 const lookMs = 5_000
 
-/** @returns how to stop; what was not written yet is written then */
+/** @returns a function that stops recording and writes the pending exits */
 export function recordCluster({ book, feed, engine, log, containerEnd, tell }: RecordingParts): () => void {
   const ending = new AbortController()
   const { signal } = ending
@@ -55,7 +55,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
   let gathering: NodeJS.Timeout | null = null
   let looking: NodeJS.Timeout | null = null
   let exitsSeen = feed.exitsOf
-  /** Up to then the record is complete; null while it is not. */
+  /** The history is complete up to this time. Null while catching up. */
   let watched: number | null = null
   let work = Promise.resolve()
 
@@ -63,8 +63,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
   const swarm = (): string | null => feed.state.info?.swarmId ?? null
   const attempt = (step: () => void | Promise<void>): void => {
     work = work.then(step).catch((error: unknown) => {
-      if (!signal.aborted)
-        log('warn', 'What happens in a cluster could not be recorded', { error: String(error) })
+      if (!signal.aborted) log('warn', 'Cluster activity could not be recorded', { error: String(error) })
     })
   }
   const add = (swarmId: string, events: readonly SwarmEvent[]): void => {
@@ -75,7 +74,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
     if (recorded.length > 0) tell(recorded)
   }
 
-  /** A node that joins has not said its name yet. */
+  /** The event for a joining node has no name yet. */
   const named = (event: SwarmEvent): SwarmEvent => ({
     ...event,
     actorName: event.actorName || (feed.state.nodes.get(event.actorId)?.hostname ?? ''),
@@ -123,7 +122,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
       writeExits(freshExits(0))
       keepWatched()
     } catch (error) {
-      log('warn', 'What happened in a cluster could not be recorded', { error: String(error) })
+      log('warn', 'Cluster activity could not be saved when recording stopped', { error: String(error) })
     }
   }
 
@@ -139,7 +138,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
   async function takeExits(): Promise<void> {
     const fresh = freshExits(settledMs)
     const looked = fresh.slice(0, mostLookedAt).map(async (some) => {
-      // Of several in a row the last one speaks for all.
+      // Of consecutive exits, inspect only the last.
       const last = some.exits.at(-1)
       if (last === undefined || !last.ran) return some
       try {
@@ -160,7 +159,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
     if (events.length > 0) tell(events)
   }
 
-  /** Those that ended so many milliseconds ago and were not given before. */
+  /** Returns the unreported exits that are at least `minAgeMs` old. */
   function freshExits(settled: number): NewExits[] {
     const now = feed.now()
     const fresh: NewExits[] = []
@@ -182,7 +181,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
         nodeName: (nodeId) => feed.state.nodes.get(nodeId)?.hostname,
       })
     }
-    // The next change of the picture may be long in coming.
+    // Schedule a check, because the cluster state may not change again for a long time.
     if (isLeft && !signal.aborted)
       looking ??= setTimeout(() => {
         looking = null
@@ -191,7 +190,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
     return fresh
   }
 
-  /** What the engine still tells of the time since the record ends; of what is older, how things stand now. */
+  /** Imports the events that Docker still has, and reconstructs older changes from the current state. */
   async function catchUp(): Promise<void> {
     const swarmId = swarm()
     if (swarmId === null) return
@@ -209,7 +208,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
     tell([])
   }
 
-  /** Services and nodes that were made or changed then, by the manager's clock: the newest ones. */
+  /** Events for the services and nodes most recently created or updated in this period (manager's clock). */
   async function changedBetween(from: number, until: number): Promise<SwarmEvent[]> {
     const isThen = (time: string): boolean => Date.parse(time) > from && Date.parse(time) < until
     const changed = [...feed.state.services.values()]
@@ -232,7 +231,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
     return [...services, ...nodes]
   }
 
-  /** With what the engine does not say of an update: it tells only of image and replicas. Updates that change nothing go. */
+  /** Adds details to update events, since Docker reports only the image and replicas. Drops no-op updates. */
   async function explained(
     swarmId: string,
     events: readonly SwarmEvent[],
@@ -242,7 +241,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
     const updates = events.filter(
       (event) => isUpdate(event) && event.attributes['updatestate.new'] === undefined,
     )
-    // Of several in a row the engine knows what the last one changed.
+    // PreviousSpec reveals only the last of several consecutive updates.
     const last = new Map(updates.map((event) => [event.actorId, event]))
     const raw = await rawOf([...last.keys()].slice(-mostExplained))
     const isPlain = (event: SwarmEvent): boolean =>
@@ -262,7 +261,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
       if (!isUpdate(event)) return [event]
       const changes = last.get(event.actorId) === event ? changesOf(raw.get(event.actorId)) : []
       if (!isPlain(event)) return [withChanges(event, changes.length > 0 ? changes : toldChanges(event))]
-      // The managers touch a service for reasons of their own, too, such as its address in a network.
+      // Managers also update services internally, such as to assign a network address.
       const isNews = changes.length > 0 && changes.join() !== lastChanges(swarmId, event)
       return isNews ? [withChanges(event, changes)] : []
     })
@@ -291,7 +290,7 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
   }
 }
 
-/** An update that begins follows the change that it is about, and is none itself. The managers touch networks by themselves. */
+/** Skips "update started", which duplicates the preceding change, and the managers' internal network updates. */
 const isWorthTelling = ({ type, action, attributes }: SwarmEvent): boolean =>
   type === 'network'
     ? action === 'create' || action === 'remove'
@@ -299,13 +298,12 @@ const isWorthTelling = ({ type, action, attributes }: SwarmEvent): boolean =>
       !(attributes['updatestate.new'] === 'updating' && Object.keys(attributes).every(isStatus))
 const isStatus = (key: string): boolean => key === 'name' || key.startsWith('updatestate.')
 
-/** Every manager has a time of its own for the removal of a thing, which is removed only once. */
+/** Converts to local time. Each manager timestamps a removal differently, so its id omits the time. */
 function translated(event: SwarmEvent, ahead: number): SwarmEvent {
   const id = event.action === 'remove' ? `${event.type}-remove-${event.actorId}` : event.id
   return { ...event, id, at: new Date(Date.parse(event.at) - ahead).toISOString() }
 }
 
-/** From what the engine says of it. */
 function toldChanges({ attributes }: SwarmEvent): string[] {
   const [image, replicas] = [attributes['image.new'], attributes['replicas.new']]
   return [
@@ -320,14 +318,14 @@ function withChanges(event: SwarmEvent, changes: readonly string[]): SwarmEvent 
   if (changes.length === 0) return event
   const more = changes.length - mostInText
   const text = `updated: ${changes.slice(0, mostInText).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
-  // The engine says it as well where it is a change of scale alone, or a rollback.
+  // For a pure scale change or a rollback, the event's own text is good enough.
   const isScaling =
     event.attributes['replicas.new'] !== undefined && changes.every((each) => each.startsWith('replicas '))
   const isSaid = isScaling || event.attributes['updatestate.new'] !== undefined
   return { ...event, text: isSaid ? event.text : text, changes: [...changes] }
 }
 
-/** As the engine would have told it. */
+/** Builds the event that Docker would have emitted. */
 function eventOf(
   type: 'service' | 'node',
   action: 'create' | 'update',

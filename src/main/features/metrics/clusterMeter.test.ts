@@ -1,4 +1,3 @@
-// When nodes are read, and what is told of those that cannot be; time is made up.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
@@ -91,7 +90,6 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-/** Watches for so long. */
 async function watchFor(ms: number): Promise<Measured[]> {
   const stop = new AbortController()
   const seen: Measured[] = []
@@ -105,11 +103,11 @@ async function watchFor(ms: number): Promise<Measured[]> {
 }
 
 describe('a cluster', () => {
-  it('is read every 5 s while somebody looks, and let go soon after', async () => {
+  it('is polled every 5 s while watched, and released soon afterward', async () => {
     const seen = await watchFor(21_500)
     expect(seen.at(-1)?.services).toMatchObject([{ serviceId: 'web', measured: 2, running: 2 }])
     expect(seen.at(-1)?.services[0]?.cpuPercent).toBeCloseTo(100)
-    // At once, a second later for the first rates, then each 5 s.
+    // Immediately, a second later for the first rates, then every 5 s.
     expect(reads).toHaveLength(2 * 6)
     await vi.advanceTimersByTimeAsync(20_000)
     expect(closed).toEqual([])
@@ -120,7 +118,7 @@ describe('a cluster', () => {
     expect(reads).toHaveLength(before)
   })
 
-  it('is read once a minute for its history, and at once when somebody comes', async () => {
+  it('is polled once a minute for the history, and serves a new watcher immediately', async () => {
     meter.record(true)
     await vi.advanceTimersByTimeAsync(5 * 60_000 + 5_000)
     expect(reads).toHaveLength(2 * 7)
@@ -130,7 +128,7 @@ describe('a cluster', () => {
     expect(closed).toHaveLength(2)
   })
 
-  it('is read in portions and less often where it is large, however many pages are opened', async () => {
+  it('is polled in batches and less often if it is large, however many pages are opened', async () => {
     const nodes = Array.from({ length: 1000 }, (_, at) => sampleNode({ id: `n${at}` }))
     present = sampleState({ nodes })
     await watchFor(50)
@@ -144,13 +142,13 @@ describe('a cluster', () => {
     expect(reads).toHaveLength(1000)
   })
 
-  it('has no figures of a node that is down', async () => {
+  it('has no metrics for a down node', async () => {
     await watchFor(7000)
     present = sampleState({ nodes: [sampleNode({ id: 'n1' }), sampleNode({ id: 'n2', state: 'down' })] })
     expect((await watchFor(7000)).at(-1)?.nodes.map(({ nodeId }) => nodeId)).toEqual(['n1'])
   })
 
-  it('keeps the last figures of a node that is lost, says why, and finds it again', async () => {
+  it('keeps the last metrics of an unreachable node, reports the error, and reconnects', async () => {
     await watchFor(7000)
     lost.add('n2')
     const seen = await watchFor(12_000)
@@ -164,8 +162,8 @@ describe('a cluster', () => {
   })
 })
 
-describe('the background', () => {
-  it('holds no more nodes than its budget, in the order of interest', () => {
+describe('background collection', () => {
+  it('picks clusters by priority, within the node budget', () => {
     const sizes = new Map([
       ['a', mostNodes - 10],
       ['b', 20],
@@ -176,7 +174,7 @@ describe('the background', () => {
     expect([...chosenOf(['big', 'd'], (id) => sizes.get(id) ?? 500)]).toEqual(['big'])
   })
 
-  it('records only where this program holds the lease', async () => {
+  it('records only if this process holds the lease', async () => {
     const recorded: string[][] = []
     const written: boolean[] = []
     let tell = (): void => {}

@@ -1,4 +1,4 @@
-// The figures of one cluster, read from all its nodes at once for as long as somebody wants them.
+// Collects a cluster's metrics from all nodes in parallel, for as long as they are needed.
 import type { ClusterFigures, TaskFigures, TasksOf } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { changesOf } from '../../core/jobs/changesOf.ts'
@@ -12,40 +12,37 @@ import { NodeTasks } from './taskFigures.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { remembered } from '../../../shared/util/remembered.ts'
 
-/** The figures of tasks are made as they are asked for. */
+/** Task metrics are computed lazily. */
 export interface Measured extends Omit<ClusterFigures, 'tasks'> {
   readonly tasks: Iterable<TaskFigures>
   readonly tasksOf: (of: TasksOf) => TaskFigures[]
 }
 
 export interface MeterParts {
-  /** Connects, and waits until the live picture is there. @throws AppError what keeps it from that */
+  /** Connects and waits for the cluster state. @throws AppError if that fails */
   readonly connect: (signal: AbortSignal) => Promise<unknown>
-  /** The live picture as it was last seen; null while there is no link. Connects nothing. */
+  /** Null while disconnected. Never connects. */
   readonly picture: () => ClusterState | null
   readonly open: (nodeId: string, signal: AbortSignal) => Promise<Reader>
-  /** Told once for each time that all nodes were asked. */
+  /** Called after each round of reading all nodes. */
   readonly onRound: (figures: Measured, picture: ClusterState) => void
-  /** Nothing is read any more. */
   readonly onRest: () => void
 }
 
-/** Milliseconds from one reading to the next while somebody looks. */
 const watchedMs = 5_000
-/** The same while nobody does, for the history. */
+/** Without watchers, metrics are collected only for the history. */
 const unwatchedMs = 60_000
-/** Rates need two readings: the second follows soon. */
+/** Rates need two readings, so the second follows quickly. */
 const secondMs = 1_000
-/** Of the time between two readings: nodes that answer later than this are shown when they do, those of a tenth of it together. */
+/** Fractions of the interval: how long a round waits for slow nodes, and how long late results are batched. */
 const togetherShare = 0.3
 const soonShare = 0.1
-/** While nobody looks, a round waits so long for slow nodes. */
+/** Without watchers, a round waits this long for slow nodes. */
 const patientMs = 20_000
-/** Whoever goes from page to page finds the readers still there, for so many readings. */
+/** Readers stay open after the last watcher leaves, so that page navigation does not reopen them. */
 const lingerRounds = 6
-/** So many nodes are reached at once. */
 const opening = 12
-/** So many are asked at once, and the next ones so many milliseconds later: their answers would keep the program busy. */
+/** Reads are staggered, because parsing all responses at once would block the event loop. */
 const asking = 20
 const askingMs = 100
 
@@ -65,7 +62,7 @@ export class ClusterMeter {
     this.#parts = parts
   }
 
-  /** All figures again with each reading. @throws AppError what keeps the cluster from being read at all */
+  /** Yields all metrics after each reading. @throws AppError if the cluster cannot be read at all */
   async *watch(signal: AbortSignal): AsyncGenerator<Measured, void, undefined> {
     await this.#parts.connect(signal)
     const release = this.#hold()
@@ -99,7 +96,7 @@ export class ClusterMeter {
     this.#latest = null
   }
 
-  /** Whether it is read once a minute while nobody looks. */
+  /** Enables or disables background collection, once a minute. */
   record(isRecorded: boolean): void {
     if (isRecorded === this.#isRecorded) return
     this.#isRecorded = isRecorded
@@ -134,7 +131,7 @@ export class ClusterMeter {
   async #run(signal: AbortSignal): Promise<void> {
     for (let rounds = 0; !signal.aborted;) {
       const began = performance.now()
-      // Without a picture there is nothing new to tell; what was told last grows old, and says so.
+      // While disconnected, publish nothing. The timestamp of the last metrics shows that they are stale.
       const picture = this.#parts.picture()
       if (picture !== null) {
         await this.#round(picture, signal)
@@ -147,7 +144,7 @@ export class ClusterMeter {
       const pace = this.#watchers > 0 ? watched : unwatchedMs
       const left = (ms: number): number => Math.max(0, began + ms - performance.now())
       if (picture !== null) await this.#pulse.wait(left(pace), signal)
-      // Each page that opens asks for a round, which in a large cluster is seconds of work: it comes only a little sooner.
+      // Each opened page requests a round, which takes seconds in a large cluster, so enforce a minimum interval.
       await pause(left(watched - watchedMs + secondMs), signal)
     }
   }
@@ -184,11 +181,11 @@ export class ClusterMeter {
         if (!together) await this.#tellSoon(picture, signal)
       }),
     )
-    // Whoever has no figures yet does not wait longer for those of a large cluster.
+    // Do not delay the first metrics just because the cluster is large.
     const pace = this.#latest === null ? watchedMs : paceOf(picture)
     const over = new AbortController()
     const until = AbortSignal.any([signal, over.signal])
-    // Whoever comes to look ends the patience.
+    // A new watcher ends the long background wait.
     await Promise.race([
       all,
       together ? pause(togetherShare * pace, until) : this.#pulse.wait(patientMs, until),
@@ -212,7 +209,7 @@ export class ClusterMeter {
     return meter
   }
 
-  /** Once for all that come late together. */
+  /** Publishes once for all nodes that respond late at about the same time. */
   async #tellSoon(picture: ClusterState, signal: AbortSignal): Promise<void> {
     if (this.#isTelling || this.#listeners.size === 0) return
     this.#isTelling = true
@@ -222,7 +219,7 @@ export class ClusterMeter {
   }
 
   #tell(picture: ClusterState): void {
-    // What a node used before it went down says nothing of now.
+    // The last metrics of a down node are no longer meaningful.
     const read = [...this.#nodes].flatMap(([nodeId, { span }]) =>
       span === null || picture.nodes.get(nodeId)?.state === 'down' ? [] : [{ nodeId, span }],
     )
@@ -270,6 +267,6 @@ const containersByNode = remembered((tasks: ClusterState['tasks']) =>
   Map.groupBy([...tasks.values()].filter(hasContainer), ({ nodeId }) => nodeId),
 )
 
-/** Big clusters are read more slowly, so that this never takes more than a small part of the program's time. */
+/** Large clusters are polled less often, to limit the CPU time spent on metrics. */
 const paceOf = (picture: ClusterState | null): number =>
   Math.max(watchedMs, (picture?.nodes.size ?? 0) * 20, (picture?.tasks.size ?? 0) * 0.6)

@@ -1,7 +1,7 @@
-// What a node's reader answers: counters and levels as the kernel or the engine keeps them. Figures come of two readings.
+// Raw counters and gauges from a node's kernel or from Docker. Metrics are computed from two readings.
 import type { AppError } from '../../../shared/errors.ts'
 
-/** Time that was used, of all there was; in any unit. */
+/** Used time out of the total time, in any unit. */
 export interface Share {
   readonly used: number
   readonly of: number
@@ -24,14 +24,13 @@ export interface MachineCounters {
   readonly uptimeSeconds: number | null
 }
 
-/** Of the container of one task. */
 export interface TaskCounters {
   readonly taskId: string
   readonly serviceId: string
-  /** As that of the reading; its own where the containers are asked one after another. */
+  /** Like `Reading.clock`. Differs from it if the containers are read sequentially. */
   readonly clock: number
   readonly cpuSeconds: number | null
-  /** Periods in which its CPU limit held it back, of all in which it ran. */
+  /** Throttled CPU periods out of all periods in which the container ran. */
   readonly throttled: Share | null
   readonly memoryUsed: number | null
   readonly memoryLimit: number | null
@@ -43,13 +42,13 @@ export interface TaskCounters {
 }
 
 export interface Reading {
-  /** Milliseconds since 1970, here: clocks of nodes differ. */
+  /** Unix time in milliseconds by the local clock, because node clocks differ. */
   readonly at: number
-  /** Seconds on a clock that never jumps: counters are divided by what passed on it. */
+  /** Seconds on a monotonic clock, for computing rates. */
   readonly clock: number
   readonly machine: MachineCounters
-  /** Read once, and best made only then: what a promise hands on is collected late, which a large swarm pays for. */
+  /** Iterated once. Generate it lazily: promise results are garbage-collected late, which hurts in large swarms. */
   readonly tasks: Iterable<TaskCounters>
-  /** Why some of it cannot be told. */
+  /** Why some counters are missing. */
   readonly lacking: AppError | null
 }

@@ -1,4 +1,4 @@
-// Figures of the demo swarm from the contract down: what one watches, and that they add up.
+// Tests the demo swarm's metrics end to end through the contract.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
@@ -23,19 +23,19 @@ afterEach(async () => {
   await app.close()
 })
 
-/** The first that has rates of all nodes. */
+/** The first snapshot that has rates for all nodes. */
 async function whole(connectionId: string, tasksOf: TasksOf | null = null): Promise<ClusterFigures> {
   for await (const figures of app.handlers.metrics.watch({ connectionId, tasksOf }, context)) {
     if (figures.nodes.length === 5 && figures.nodes.every(({ cpuPercent }) => cpuPercent !== null))
       return figures
   }
-  throw new Error('it ended')
+  throw new Error('The metrics stream ended early.')
 }
 
 const total = (numbers: ReadonlyArray<number | null>): number =>
   numbers.reduce<number>((sum, number) => sum + (number ?? 0), 0)
 
-it('rolls the figures of containers up to their services, on all nodes', async () => {
+it('aggregates container metrics by service across all nodes', async () => {
   const { id } = await app.handlers.connections.openDemo({ nodes: 5, services: 12 }, context)
   const services = await app.handlers.services.list({ connectionId: id }, context)
   const web = services.find(({ name }) => name === 'shop_web')
@@ -55,7 +55,7 @@ it('rolls the figures of containers up to their services, on all nodes', async (
   expect(rolled?.memoryUsed).toBe(total(tasks.map(({ memoryUsed }) => memoryUsed)))
 })
 
-it('has its past from the first question on', async () => {
+it('has history from the first request', async () => {
   const { id: connectionId } = await app.handlers.connections.openDemo({ nodes: 5, services: 12 }, context)
   const [node] = await app.handlers.nodes.list({ connectionId }, context)
   const subject = { kind: 'node', id: node?.id ?? '' } as const
@@ -65,7 +65,7 @@ it('has its past from the first question on', async () => {
   expect(cpu[0]?.values.filter((value) => value !== null).length).toBeGreaterThan(80)
 })
 
-it('keeps what it saw as lines of a chart, with what was done meanwhile', async () => {
+it('records chart series, with markers for actions', async () => {
   const { id: connectionId } = await app.handlers.connections.openDemo({ nodes: 5, services: 12 }, context)
   const services = await app.handlers.services.list({ connectionId }, context)
   const serviceId = services.find(({ name }) => name === 'shop_cache')?.id ?? ''
@@ -83,16 +83,16 @@ it('keeps what it saw as lines of a chart, with what was done meanwhile', async 
   const newest = (name: string): number => memory.find((line) => line.name === name)?.values.at(-1) ?? NaN
   expect(newest('')).toBeGreaterThan(newest('shop_cache.1') * 1.5)
   const perNode = byNode.memory.map(({ values }) => values.at(-1) ?? 0)
-  // The newest mean holds tasks that began within it.
+  // Approximate, because some tasks started during the last averaging interval.
   expect(total(perNode) / newest('')).toBeCloseTo(1, 0)
   expect(bounds).toMatchObject({ memoryLimit: 512 * 1024 ** 2, cpuLimit: null })
   expect(marks).toMatchObject([{ text: 'Scale to 3 replicas' }])
-  // The demo has a past, as a swarm has that was recorded for long.
+  // The demo comes with a month of simulated history.
   const month = await app.handlers.metrics.history({ ...asked, range: '30d' }, context)
   expect(month.cpu[0]?.values.filter((value) => value !== null).length).toBeGreaterThan(350)
 })
 
-it('answers scripts and Prometheus with the same figures', async () => {
+it('serves the same metrics through REST and Prometheus', async () => {
   await app.handlers.connections.openDemo({ nodes: 5, services: 12 }, context)
   const host = await startTestHost(app.handlers)
   try {
@@ -119,7 +119,7 @@ it('answers scripts and Prometheus with the same figures', async () => {
 })
 
 const positive = z.number().positive()
-/** As scripts rely on it. */
+/** Strict, because scripts rely on this shape. */
 const answer = z.strictObject({
   nodes: z.array(
     z.strictObject({

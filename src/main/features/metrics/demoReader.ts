@@ -1,4 +1,4 @@
-// Reads a simulated node: its engine tells what the program that counts would say there, and what would have been recorded.
+// Reads a demo node. The demo engine simulates the reader script's output and the recorded history.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { parseRecord } from '../../core/docker/fields.ts'
@@ -13,8 +13,8 @@ const counters = z.object({ lines: z.string() })
 export function demoReader({ simulated }: Pick<Host, 'simulated'>): Reader {
   return {
     read: async (containers, signal) => {
-      if (simulated === undefined) throw new AppError('internal', 'This machine is not simulated.')
-      const { lines } = parseRecord(counters, await simulated('counters', signal), 'its counters')
+      if (simulated === undefined) throw new AppError('internal', 'This node is not simulated.')
+      const { lines } = parseRecord(counters, await simulated('counters', signal), 'the demo counters')
       const answer = new Answer()
       for (const line of lines.split('\n')) answer.take(line)
       return { ...answer.reading(Date.now(), answer.disk, ({ id }) => id, containers), lacking: null }
@@ -36,14 +36,14 @@ const past = z.object({
   ),
 })
 
-/** A past to look at, as a swarm has that was recorded for a month; the demo begins with each start of the program. */
+/** A month of simulated history. The demo restarts with Swarmdeck, so it has no real history. */
 export async function demoPast(
   connectionId: string,
   { simulated }: Pick<Host, 'simulated'>,
   signal: AbortSignal,
 ): Promise<Batch[]> {
   if (simulated === undefined) return []
-  const { spans, lines } = parseRecord(past, await simulated('past', signal), 'its past')
+  const { spans, lines } = parseRecord(past, await simulated('past', signal), 'the demo history')
   return spans.map(({ from, to }, at) => ({
     connectionId,
     from,

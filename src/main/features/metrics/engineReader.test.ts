@@ -1,4 +1,4 @@
-// An engine that is reached without a shell of its own machine: here the demo's, over its socket.
+// Uses the demo engine's socket as an engine without shell access.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -33,7 +33,7 @@ afterEach(async () => {
 const listed = z.array(z.object({ Id: z.string(), Labels: z.record(z.string(), z.string()) }))
 
 it.skipIf(isWindows)(
-  'tells of containers what the engine counts, and of the machine why it cannot',
+  'reads container stats from Docker and reports why host metrics are missing',
   async () => {
     const answer = await askJson(
       await host.engine(signal),

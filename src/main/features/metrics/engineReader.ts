@@ -1,4 +1,4 @@
-// Reads what an engine tells of its containers, where there is no shell: of the machine itself it knows next to nothing.
+// Fallback for nodes without shell access. Docker's stats API covers containers, but almost nothing of the host.
 import { z } from 'zod'
 import type { AppError } from '../../../shared/errors.ts'
 import { askJson } from '../../core/docker/ask.ts'
@@ -7,9 +7,9 @@ import { list, parseRecord } from '../../core/docker/fields.ts'
 import type { MachineCounters, Reading, TaskCounters } from './counters.ts'
 import type { ContainerOfTask, Reader } from './reader.ts'
 
-/** Engines count slowly: some take a second for one container. */
+/** Stats are slow: some Docker versions take a second per container. */
 const atOnce = 5
-/** It rests for so many times as long as a reading took, as counting costs the engine itself. */
+/** Stats are expensive for Docker, so wait this many times the duration of the last reading. */
 const restFactor = 4
 
 const count = z.number().nullish()
@@ -38,7 +38,7 @@ export class EngineReader implements Reader {
   #latest: Reading | null = null
   #restsUntil = 0
 
-  /** @param lacking why the machine itself cannot be read */
+  /** @param partialError why the host's metrics cannot be read */
   constructor(engine: Engine, lacking: AppError) {
     this.#engine = engine
     this.#lacking = lacking
@@ -47,8 +47,8 @@ export class EngineReader implements Reader {
   async read(containers: readonly ContainerOfTask[], signal: AbortSignal): Promise<Reading> {
     if (this.#latest !== null && performance.now() < this.#restsUntil) return this.#latest
     const began = performance.now()
-    const answer = await askJson(this.#engine, { path: '/info', about: 'the engine itself' }, signal)
-    const { NCPU: cores, MemTotal: memoryTotal } = parseRecord(infoRecord, answer, 'itself')
+    const answer = await askJson(this.#engine, { path: '/info', about: 'the system information' }, signal)
+    const { NCPU: cores, MemTotal: memoryTotal } = parseRecord(infoRecord, answer, 'the system information')
     const tasks = await countersByStats(this.#engine, containers, signal, memoryTotal)
     const now = performance.now()
     this.#restsUntil = now + (now - began) * restFactor
@@ -82,7 +82,7 @@ const untold: MachineCounters = {
   uptimeSeconds: null,
 }
 
-/** GET /containers/ID/stats of each; those that ended meanwhile are left out. @param memoryTotal of the machine */
+/** GET /containers/ID/stats for each container. Skips those that have exited. @param memoryTotal of the host */
 export async function countersByStats(
   engine: Engine,
   containers: readonly ContainerOfTask[],
@@ -97,7 +97,7 @@ export async function countersByStats(
       const question = {
         path: `/containers/${containerId}/stats`,
         query: { stream: false, 'one-shot': true },
-        about: `the figures of container ${containerId.slice(0, 12)}`,
+        about: `the metrics of container ${containerId.slice(0, 12)}`,
       }
       const answer = await askJson(engine, question, signal).catch((error: unknown) => {
         if (isGone(error)) return null
@@ -133,7 +133,7 @@ function countersOf(stats: Stats, memoryTotal: number): Omit<TaskCounters, 'task
     throttled:
       typeof periods === 'number' && typeof throttled === 'number' ? { used: throttled, of: periods } : null,
     memoryUsed: typeof usage === 'number' ? usage - (cache < usage ? cache : 0) : null,
-    // Without a limit the engine names all of the machine's memory.
+    // Without a limit, Docker reports the host's total memory.
     memoryLimit: typeof limit === 'number' && limit > 0 && limit < memoryTotal ? limit : null,
     oomKills: null,
     diskRead: bytes('read'),

@@ -1,8 +1,8 @@
-// Figures of two readings of a node. A counter that went back began anew: no figure.
+// Computes node metrics from two readings. A counter that decreased was reset, so it yields no rate.
 import type { NodeFigures } from '../../../shared/model/metrics.ts'
 import type { Reading, Share } from './counters.ts'
 
-/** Both ends of the time that figures are of; `before` is null for the first reading, which has levels only. */
+/** `before` is null for the first reading, which has gauges but no rates. */
 export interface Span {
   readonly before: Omit<Reading, 'tasks'> | null
   readonly now: Omit<Reading, 'tasks'>
@@ -40,7 +40,7 @@ export function perSecond(was: number | null, is: number | null, seconds: number
 
 export function percent(was: Share | null | undefined, is: Share | null): number | null {
   if (!was || is === null || is.of < was.of || is.used < was.used) return null
-  // Nothing ran, so nothing was used and nothing held back.
+  // Nothing ran, so nothing was used or throttled.
   if (is.of === was.of) return 0
   return rounded(Math.min(100, (100 * (is.used - was.used)) / (is.of - was.of)))
 }
@@ -50,5 +50,5 @@ export function bytesPerSecond(was: number | null, is: number | null, seconds: n
   return rate === null ? null : Math.round(rate)
 }
 
-/** Finer than anybody reads it; ten thousand services are sent each time. */
+/** Two decimals are enough, and keep the payload small with 10,000 services. */
 export const rounded = (value: number): number => Math.round(value * 100) / 100

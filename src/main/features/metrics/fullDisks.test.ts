@@ -1,4 +1,3 @@
-// A disk that is nearly full says what fills it, and when it will be full where that is near.
 import { expect, it, vi } from 'vitest'
 import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
@@ -17,7 +16,7 @@ const parts: NodeDisk['parts'] = [
 ]
 const grown = (bytes: number) => ({ times: [0, 30 * minute, 60 * minute], used: [0, null, bytes] })
 
-it('is told in its health, and looked up once an hour', async () => {
+it('adds disk usage details to the health finding, refreshed once an hour', async () => {
   const read = vi.fn(async () => ({ parts, notes: [] }))
   const disks = new FullDisks({ read, lastHour: async () => grown(3 * gib) })
   expect(disks.explain([strain], 0)).toEqual([strain])
@@ -28,7 +27,7 @@ it('is told in its health, and looked up once an hour', async () => {
     {
       text: 'node1 has 6 GiB of disk left, full in about 2 h',
       because:
-        '92 % of the disk with Docker’s data is used: images 31 GiB, build cache 26 GiB, volumes 22 GiB (billing_db 14 GiB)',
+        '92% of the disk with Docker’s data is used: images 31 GiB, build cache 26 GiB, volumes 22 GiB (billing_db 14 GiB)',
       action: { label: 'Free space on node1', action: { kind: 'image.prune', nodes: ['node1'] } },
     },
   ])
@@ -36,7 +35,7 @@ it('is told in its health, and looked up once an hour', async () => {
   expect(read).toHaveBeenCalledTimes(2)
 })
 
-it('gives no time where the last hour would not fill it within a day', async () => {
+it('gives no estimate if the disk would not fill up within a day', async () => {
   const disks = new FullDisks({
     read: async () => ({ parts, notes: [] }),
     lastHour: async () => grown(0.2 * gib),

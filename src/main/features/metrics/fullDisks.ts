@@ -1,10 +1,10 @@
-// What fills a disk that is nearly full, and when it will be full: looked up once an hour for as long as it is.
+// Finds what is using a nearly full disk and estimates when it will be full. Refreshed once an hour.
 import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
 import type { Strain } from '../../core/state/health/strain.ts'
 
 export interface FullDiskParts {
   readonly read: (nodeId: string, signal: AbortSignal) => Promise<NodeDisk>
-  /** Used bytes over the last hour, evenly spaced; null where nothing was recorded. */
+  /** Used bytes over the last hour, evenly spaced; null for gaps. */
   readonly lastHour: (
     nodeId: string,
   ) => Promise<{ readonly times: readonly number[]; readonly used: readonly (number | null)[] }>
@@ -13,15 +13,15 @@ export interface FullDiskParts {
 interface Known {
   readonly askedAt: number
   readonly parts: NodeDisk['parts']
-  /** Bytes a millisecond. */
+  /** Bytes per millisecond. */
   readonly growth: number
 }
 
 const hourMs = 3_600_000
-/** Volumes are counted file by file. */
+/** Docker measures volumes file by file, which is slow. */
 const patienceMs = 5 * 60_000
 const soonMs = 24 * hourMs
-/** A shorter record says little about the hours to come. */
+/** A shorter history is too unreliable for a forecast. */
 const shortestMs = 20 * 60_000
 
 export class FullDisks {
@@ -32,7 +32,7 @@ export class FullDisks {
     this.#parts = parts
   }
 
-  /** The same with what is known of the disks; the rest is looked up for the next time. */
+  /** Adds the cached disk details. Missing details are fetched in the background for the next call. */
   explain(strains: readonly Strain[], now: number): Strain[] {
     const full = new Set(strains.flatMap(({ kind, id }) => (kind === 'diskFull' ? [id] : [])))
     for (const id of this.#known.keys()) if (!full.has(id)) this.#known.delete(id)
@@ -53,7 +53,7 @@ export class FullDisks {
   ): Promise<void> {
     this.#known.set(nodeId, { ...before, askedAt })
     const signal = AbortSignal.timeout(patienceMs)
-    // What cannot be told is left out: the finding stands without it.
+    // Ignore errors: the finding is still useful without the details.
     const [growth, parts] = await Promise.all([
       this.#parts.lastHour(nodeId).then(growthOf, () => 0),
       this.#parts.read(nodeId, signal).then(
@@ -65,7 +65,7 @@ export class FullDisks {
   }
 }
 
-/** Bytes a millisecond from the first to the last reading; 0 where too little was recorded. */
+/** Bytes per millisecond from the first to the last reading, or 0 if the history is too short. */
 export function growthOf({
   times,
   used,

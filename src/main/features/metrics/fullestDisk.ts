@@ -1,11 +1,11 @@
-// The disk of a cluster that fills first, for the list of all clusters.
+// Finds a cluster's fullest disk, for the cluster list.
 import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
 import type { ClusterFigures } from '../../../shared/model/metrics.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 
 export type FullestDisk = NonNullable<ConnectionGlance['fullestDisk']>
 
-/** null where no disk was measured. */
+/** Null if no disk was measured. */
 export function fullestDisk(
   { nodes }: Pick<ClusterFigures, 'nodes'>,
   picture: Pick<ClusterState, 'nodes'>,

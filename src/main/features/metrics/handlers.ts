@@ -1,4 +1,3 @@
-// Measured figures, now and over time.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ClusterFigures, TasksOf } from '../../../shared/model/metrics.ts'
 import type { Measured } from './clusterMeter.ts'

@@ -39,7 +39,7 @@ export function createMetricsFeature(
     history,
     judge: (id, strains) => clusters.setStrains(id, strains),
   })
-  /** Those that are worked on while nobody looks: they led to a swarm before, and nobody disconnected them. */
+  /** The clusters to monitor in the background: they have reached a swarm and the user has not disconnected them. */
   const watched = (): Set<string> => {
     const ids = clusters.all().map(({ id }) => id)
     return chosenOf(

@@ -1,4 +1,3 @@
-// Findings about the machines behind nodes, with machines that answer as told.
 import { expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
@@ -11,7 +10,7 @@ import { MachineWatch } from './machineWatch.ts'
 const ready = (id: string) => sampleNode({ id })
 const down = (id: string) => sampleNode({ id, hostname: id, state: 'down', message: 'heartbeat failure' })
 
-it('says of a node that is down what answers there', async () => {
+it('reports whether SSH and Docker respond on a down node', async () => {
   const engine = await fakeEngine()
   const machines: Record<string, () => Promise<Host>> = {
     off: async () => {
@@ -39,15 +38,15 @@ it('says of a node that is down what answers there', async () => {
   expect(
     reasons.filter(({ kind }) => kind === 'nodeDown').map(({ because, evidence }) => [because, evidence]),
   ).toEqual([
-    ['SSH does not answer either', 'heartbeat failure'],
-    ['SSH answers, but Docker does not run there', 'heartbeat failure'],
-    ['SSH answers and Docker runs there, but the node has dropped out of the swarm', 'heartbeat failure'],
-    ['whether its machine still runs is not known: Swarmdeck cannot log in there', 'heartbeat failure'],
+    ['SSH is not responding either', 'heartbeat failure'],
+    ['SSH is responding, but Docker is not running', 'heartbeat failure'],
+    ['SSH and Docker are responding, but the node has dropped out of the swarm', 'heartbeat failure'],
+    ['Swarmdeck cannot log in to check whether its host is running', 'heartbeat failure'],
   ])
   await engine.close()
 })
 
-it('finds the clock that is wrong, also where this machine’s own is', async () => {
+it('finds the node with the wrong clock, even if the local clock is wrong too', async () => {
   const aheadBy = { a: 60_000, b: 60_100, c: 0 }
   const engines = await Promise.all(
     Object.entries(aheadBy).map(async ([id, ms]) => {
@@ -70,7 +69,7 @@ it('finds the clock that is wrong, also where this machine’s own is', async ()
   await Promise.all(engines.map(([, engine]) => engine.close()))
 })
 
-it('knows which kernels lack ip_vs, and tells of it where a service counts on the routing mesh', async () => {
+it('reports a missing ip_vs module only if a service uses the routing mesh', async () => {
   const engine = await fakeEngine(
     bodiesByPath({ '/version': {}, '/info': { SystemTime: new Date().toISOString() } }),
   )
@@ -84,7 +83,7 @@ it('knows which kernels lack ip_vs, and tells of it where a service counts on th
   const services = [sampleService({ name: 'web', ports: [port] })]
   const health = clusterHealth({ ...sampleState({ nodes, services }), strains })
   expect(health.ongoing.find(({ kind }) => kind === 'meshMissing')).toMatchObject({
-    text: 'published ports of web do not answer on node1',
+    text: 'published ports of web are not responding on node1',
     remedy: expect.stringContaining('host mode'),
   })
   const quiet = clusterHealth({ ...sampleState({ nodes, services: [sampleService()] }), strains })
@@ -92,7 +91,7 @@ it('knows which kernels lack ip_vs, and tells of it where a service counts on th
   await engine.close()
 })
 
-it('tells certificates that end soon, and Docker versions that differ', () => {
+it('reports expiring certificates and mixed Docker versions', () => {
   const link = { ...connected, certificateUntil: '2026-02-05T10:00:00.000Z' }
   const nodes = [
     sampleNode({ id: 'a', engineVersion: '28.5.2' }),
@@ -107,8 +106,8 @@ it('tells certificates that end soon, and Docker versions that differ', () => {
     asOf: '2026-01-31T10:00:00.000Z',
   })
   expect(reasons.map(({ text }) => text)).toEqual([
-    'the certificate of a ends in 1 day',
-    'the TLS certificate of this connection ends in 5 days',
+    'the certificate of a expires in 1 day',
+    'the TLS certificate of this connection expires in 5 days',
   ])
   expect(ongoing).toMatchObject([{ kind: 'versionsApart', because: '28.5 on a, b; 20.10 on c' }])
 })

@@ -1,4 +1,4 @@
-// Looks at the machines behind the nodes: clocks and certificates once an hour, and what answers where the swarm lost one.
+// Checks the nodes' hosts: clocks and certificates once an hour, and SSH and Docker if a node is not ready.
 import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -18,14 +18,14 @@ interface Known {
 
 const hourMs = 3_600_000
 const dayMs = 24 * hourMs
-/** A node that is away may be back, or its machine may. */
+/** A lost node is checked more often, because its host may come back at any time. */
 const awayMs = 60_000
 const patienceMs = 30_000
-/** Each takes several commands on its machine. */
+/** Each check runs several commands on the host. */
 const together = 4
-/** The way there takes time, too: less is not told from that. */
+/** Smaller offsets cannot be distinguished from network latency. */
 const apartMs = 5_000
-/** Nodes renew their own between a half and four fifths of its life. */
+/** Nodes renew their certificate at 50% to 80% of its lifetime. */
 const renewedBy = 0.85
 
 export class MachineWatch {
@@ -37,7 +37,7 @@ export class MachineWatch {
     this.#host = host
   }
 
-  /** What is known by now; what is due is asked for the next time. */
+  /** Returns the cached findings, and starts the due checks in the background. */
   look(nodes: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state'>[], now: number): Strain[] {
     const present = new Set(nodes.map(({ id }) => id))
     for (const id of this.#known.keys()) if (!present.has(id)) this.#known.delete(id)
@@ -65,7 +65,7 @@ export class MachineWatch {
     if (release === null) return
     try {
       const host = await this.#host(id, signal)
-      // Nobody is at the made-up addresses of a demo.
+      // Demo nodes have fictitious addresses.
       if (host.simulated !== undefined) return
       const found = ready ? await readMachine(host, signal) : { lost: await lookAtLost(host, signal) }
       if (this.#known.has(id)) this.#known.set(id, { ...nothing, ...found })
@@ -89,7 +89,7 @@ function certificateOf(id: string, { certificate }: Known, now: number): Strain[
   return [{ kind: 'certificateEnds', id, amount: Math.floor((until - now) / dayMs), left: 0 }]
 }
 
-/** Most nodes agree; this machine's own clock may be the one that is wrong. */
+/** Nodes are compared with the median, because this computer's clock may be the wrong one. */
 function middle(values: readonly number[]): number {
   return values.toSorted((one, other) => one - other)[Math.floor((values.length - 1) / 2)] ?? 0
 }
@@ -97,7 +97,7 @@ function middle(values: readonly number[]): number {
 async function lookAtLost(host: Host, signal: AbortSignal): Promise<Known['lost']> {
   try {
     await host.engine(signal)
-    return { answers: 'SSH answers and Docker runs there, but the node has dropped out of the swarm' }
+    return { answers: 'SSH and Docker are responding, but the node has dropped out of the swarm' }
   } catch (error) {
     return silenceOf(error)
   }
@@ -109,13 +109,13 @@ function silenceOf(thrown: unknown, hostname = ''): Known['lost'] {
     const isFree = details?.['nodeId'] === ''
     return {
       answers: isFree
-        ? 'its machine runs, but has left the swarm'
-        : 'the machine at its address is another node now',
+        ? 'its host is running, but has left the swarm'
+        : 'its address now belongs to a different node',
       hasLeft: isFree && details['name'] === hostname,
     }
   }
-  if (code.startsWith('docker.')) return { answers: 'SSH answers, but Docker does not run there' }
+  if (code.startsWith('docker.')) return { answers: 'SSH is responding, but Docker is not running' }
   if (['ssh.unreachable', 'ssh.jumpFailed', 'timeout', 'link.lost'].includes(code))
-    return { answers: 'SSH does not answer either' }
-  return { answers: 'whether its machine still runs is not known: Swarmdeck cannot log in there' }
+    return { answers: 'SSH is not responding either' }
+  return { answers: 'Swarmdeck cannot log in to check whether its host is running' }
 }

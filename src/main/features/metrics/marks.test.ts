@@ -1,4 +1,3 @@
-// What the charts mark: each change once, whoever made it.
 import { expect, it } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { marksOf } from './marks.ts'
@@ -21,7 +20,7 @@ const event = (
   attributes,
   ...more,
 })
-it('marks what was done here and elsewhere, each change once and with its version', () => {
+it('marks local and external changes once each, with the image version', () => {
   const marks = marksOf({
     kind: 'service',
     names: ['shop_api', 'shop'],

@@ -1,4 +1,5 @@
-// What somebody did to a node, service or stack meanwhile: from the audit log, and from the record what others did.
+// Chart markers for changes to a node, service or stack. Swarmdeck's changes come from the audit log, and
+// external changes from the activity history.
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
@@ -9,7 +10,7 @@ type Entry = Pick<AuditEntry, 'at' | 'what' | 'target' | 'text' | 'outcome'>
 
 export interface MarksInput {
   readonly kind: MetricsSubject['kind']
-  /** By which the audit log and events know it; of a service its stack, too. */
+  /** The subject's name in the audit log and in events. For a service, followed by its stack's name. */
   readonly names: readonly string[]
   /** Newest first. */
   readonly audit: readonly Entry[]
@@ -18,7 +19,7 @@ export interface MarksInput {
   readonly since: number
 }
 
-/** One change has several events, and those of a stack come one after the other; milliseconds. */
+/** One change emits several events, and a stack's services are updated in sequence. */
 const together = 20_000
 
 /** Oldest first. */
@@ -31,13 +32,13 @@ export function marksOf({ kind, names, audit, events, since }: MarksInput): Mark
     return text === null ? [] : [{ at: Date.parse(event.at), text }]
   })
   const marks: Mark[] = [...own]
-  // The one with a version says most.
+  // Prefer specific markers, such as an image version, over the generic text.
   for (const mark of others.toSorted((a, b) => Number(isPlain(a)) - Number(isPlain(b)) || a.at - b.at))
     if (!marks.some(({ at }) => Math.abs(at - mark.at) < together)) marks.push(mark)
   return marks.filter(({ at }) => at >= since).toSorted((a, b) => a.at - b.at)
 }
 
-/** Deploys of its stack concern a service, too; what was refused changed nothing. */
+/** A stack deploy also marks its services. Refused actions changed nothing. */
 function isMark(
   { what, target, outcome }: Entry,
   kind: MetricsSubject['kind'],
@@ -59,7 +60,7 @@ const isAbout = (
 const settings = 'Settings changed'
 const isPlain = ({ text }: Mark): boolean => text === settings
 
-/** Null for what happened by itself. */
+/** Null for events that no user caused. */
 function changeInWords({ attributes, text, changes = [] }: SwarmEvent): string | null {
   const image = attributes['image.new']
   if (image !== undefined) return `Update to ${withoutDigest(image)}`

@@ -1,4 +1,4 @@
-// The figures of all clusters, now and in the past: a meter for each, made when somebody first asks.
+// Live and historical metrics for all clusters. Each cluster's collector is created on first use.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { MetricsHistory, MetricsRange, MetricsSubject } from '../../../shared/model/metrics.ts'
@@ -30,37 +30,36 @@ import { killsToldFor, StrainWatch } from './strainWatch.ts'
 export interface MetricsParts {
   /** Connects if needed. */
   readonly engine: (connectionId: string, signal: AbortSignal) => Promise<Engine>
-  /** The live picture of a connection, once it is there. @throws AppError what keeps it from that */
+  /** Waits for the cluster state. @throws AppError if it cannot be read */
   readonly picture: (connectionId: string, signal: AbortSignal) => Promise<ClusterState>
-  /** The same as it was last seen, also while nobody leads the swarm; null while there is no link, or tasks are still to be read. Connects nothing. */
+  /** The last known state, even without a leader. Null while disconnected or loading tasks. Never connects. */
   readonly present: (connectionId: string) => ClusterState | null
   readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
   readonly audit: Pick<AuditLog, 'list'>
   readonly activity: Pick<Activity, 'list' | 'exitsSince'>
   readonly history: History
-  /** Told what the figures say of the cluster's health, after each reading of them. */
+  /** Receives the health problems found after each reading. */
   readonly judge: (connectionId: string, strains: readonly Strain[]) => void
 }
 
-/** Prometheus gives up after 10 s; milliseconds. */
+/** Prometheus times out after 10 s. */
 const patienceMs = 6_000
-/** Figures that are no older than so many readings need not be read again. */
+/** Metrics count as fresh for this many poll intervals. */
 const freshRounds = 2
-/** A reading stands for the time since the one before, but for no longer than this, unless they are that far apart; milliseconds. */
+/** A sample covers the time since the previous one, up to this limit. A slower poll interval raises the limit. */
 const longestSpanMs = 90_000
-/** The first one has none before. */
+/** For a sample without a recent predecessor. */
 const firstSpanMs = 5_000
-/** As many entries of the audit log, or events, as one page may have. */
+/** The maximum page size of the audit log and the event list. */
 const mostEntries = 1000
 
 export class Metrics {
   readonly #parts: MetricsParts
   readonly #meters = new Map<string, ClusterMeter>()
   readonly #pasts = new Map<string, Promise<void>>()
-  /** By connection: tells its health of a task that was killed for memory. */
+  /** By connection id. Each adds an OOM kill to the cluster's health. */
   readonly #noteKills = new Map<string, (serviceId: string, at: number) => void>()
   readonly #fullest = new Map<string, FullestDisk>()
-  /** When somebody last looked at a cluster. */
   readonly #lookedAt = new Map<string, number>()
 
   constructor(parts: MetricsParts) {
@@ -72,7 +71,7 @@ export class Metrics {
     return this.#meter(connectionId).watch(signal)
   }
 
-  /** Fresh figures of all nodes; of those that answer within some seconds where others are slow. */
+  /** Fresh metrics of all nodes. After a few seconds, returns without waiting for slow nodes. */
   async now(connectionId: string, signal: AbortSignal): Promise<Measured> {
     await this.#parts.picture(connectionId, signal)
     const asked = Date.now()
@@ -91,19 +90,19 @@ export class Metrics {
       if (told.size >= (this.#parts.present(connectionId)?.nodes.size ?? 0)) return figures
     }
     if (latest !== null && !signal.aborted) return latest
-    throw new AppError('timeout', `No node told its figures within ${patienceMs / 1000} s.`)
+    throw new AppError('timeout', `No node reported metrics within ${patienceMs / 1000} s.`)
   }
 
-  /** Of two clusters, the one looked at last comes first. */
+  /** Sorts the most recently viewed cluster first. */
   readonly byInterest = (one: string, other: string): number =>
     (this.#lookedAt.get(other) ?? 0) - (this.#lookedAt.get(one) ?? 0)
 
-  /** As they were read last; null where nobody reads them. */
+  /** Null if the cluster's metrics are not being collected. */
   latest(connectionId: string): Measured | null {
     return this.#meters.get(connectionId)?.latest ?? null
   }
 
-  /** As it was measured last, also where nobody measures any more; null where that never happened. */
+  /** The last measurement, even if collection has stopped. Null if there never was one. */
   fullestDisk(connectionId: string): FullestDisk | null {
     const figures = this.latest(connectionId)
     const picture = figures === null ? null : this.#parts.present(connectionId)
@@ -118,13 +117,13 @@ export class Metrics {
     this.#noteKills.get(connectionId)?.(serviceId, at)
   }
 
-  /** These clusters are read once a minute while nobody looks, and no others. */
+  /** Sets which clusters are polled once a minute in the background. */
   record(connectionIds: ReadonlySet<string>): void {
     for (const id of connectionIds) this.#meter(id).record(true)
     for (const [id, meter] of this.#meters) if (!connectionIds.has(id)) meter.record(false)
   }
 
-  /** After a connection was removed. */
+  /** Call after a connection is removed. */
   forget(connectionId: string): void {
     this.#meters.get(connectionId)?.close()
     this.#meters.delete(connectionId)
@@ -135,7 +134,7 @@ export class Metrics {
     this.#parts.history.forget(connectionId)
   }
 
-  /** @throws AppError `engine.notFound` for what the cluster does not have */
+  /** @throws AppError `engine.notFound` for an unknown node or service */
   async history(
     connectionId: string,
     asked: MetricsSubject,
@@ -155,7 +154,7 @@ export class Metrics {
       names,
       audit: audit.list({ connectionId, limit: mostEntries }),
       events: activity.list(connectionId, {
-        // Those of a stack have the names of its services.
+        // A stack's events carry the names of its services.
         name: asked.kind === 'stack' ? undefined : names[0],
         since,
         limit: mostEntries,
@@ -178,7 +177,7 @@ export class Metrics {
     }
   }
 
-  /** What was recorded of it, without what happened to it. @throws as `history` */
+  /** Like `history`, but without limits, markers and exits. */
   async past(
     connectionId: string,
     asked: MetricsSubject,
@@ -208,7 +207,7 @@ export class Metrics {
     return chartOf(await history.read(connectionId, subject, range), subject, cores)
   }
 
-  /** Of a demo: its engine tells what would have been recorded. Nobody reads the history before that is in it. */
+  /** Imports the demo engine's simulated history once. Readers must await it first. */
   #loadPast(connectionId: string, host: Host): Promise<void> {
     const known = this.#pasts.get(connectionId)
     if (known !== undefined) return known
@@ -252,7 +251,7 @@ export class Metrics {
     })
     let latest: { readonly figures: Measured; readonly state: ClusterState } | null = null
     const tell = (): void => {
-      // Kills are known also where nobody measures.
+      // OOM kills are reported even if metrics are not being collected.
       if (latest === null)
         return judge(connectionId, strains.take({ at: new Date().toISOString(), nodes: [], tasks: [] }))
       const { figures, state } = latest
@@ -299,7 +298,7 @@ export class Metrics {
     const engine = await this.#parts.engine(connectionId, signal)
     const read = withLimits.safeParse(await inspectService(engine, id, signal))
     if (!read.success)
-      throw new AppError('engine.failed', `The engine’s answer about service ${name} is not understood.`, {
+      throw new AppError('engine.failed', `Docker returned an unexpected response for service ${name}.`, {
         cause: read.error,
       })
     const limits = read.data.Spec.TaskTemplate?.Resources?.Limits
@@ -330,12 +329,12 @@ const noBounds: MetricsHistory['bounds'] = {
   memoryLimit: null,
   memoryReserved: null,
 }
-/** The engine says 0 for none. */
+/** Docker uses 0 for "not set". */
 const bound = (amount: number | undefined, unit = 1): number | null => (amount ? amount / unit : null)
 
 interface Found {
   readonly subject: Subject
-  /** By which the audit log knows it. */
+  /** The subject's names in the audit log. */
   readonly names: readonly string[]
   readonly service: Service | null
   readonly cores: number

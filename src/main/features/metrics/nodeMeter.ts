@@ -1,18 +1,17 @@
-// The figures of one node: its reader is opened when it is needed, and again after a pause where it failed.
+// Collects one node's metrics. Opens the reader on demand, and reopens it with a backoff after a failure.
 import type { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Span } from './figures.ts'
 import type { ContainerOfTask, Reader } from './reader.ts'
 import { NodeTasks } from './taskFigures.ts'
 
-/** After a failure it rests for so long, twice as long after each further one; milliseconds. */
+/** Doubles with each consecutive failure. */
 const restMs = 4_000
 const longestRestMs = 60_000
-/** Rates over less than this would say little; milliseconds. */
+/** Rates over a shorter interval are too noisy. */
 const shortestMs = 900
-/** A reader that says nothing for so long is as good as gone. */
 const patienceMs = 60_000
-/** It may take logins on several jump hosts. */
+/** Connecting may require logins on several jump hosts. */
 const openingMs = 60_000
 
 export class NodeMeter {
@@ -32,32 +31,31 @@ export class NodeMeter {
     this.#open = open
   }
 
-  /** The latest two readings; they stay while the node cannot be read. */
+  /** The last two readings. They are kept while the node cannot be read. */
   get span(): Span | null {
     return this.#span
   }
 
-  /** Null also while the node cannot be read: what it said of its containers may no longer be so. */
+  /** Null while the node cannot be read, because its containers may have changed. */
   get tasks(): NodeTasks | null {
     return this.#tasks
   }
 
-  /** Why it cannot be read now. */
   get error(): AppError | null {
     return this.#error
   }
 
-  /** Why it tells less than others. */
+  /** Why some of the node's metrics are missing. */
   get lacking(): AppError | null {
     return this.#span?.now.lacking ?? null
   }
 
-  /** The first reading has levels only. */
+  /** Rates need two readings. */
   get hasRates(): boolean {
     return this.#span !== null && this.#span.before !== null
   }
 
-  /** Reads once, unless it is still at it or rests after a failure. Never rejects. */
+  /** Reads once, unless a read is in progress or it is too soon. Never rejects. */
   async read(containers: readonly ContainerOfTask[], signal: AbortSignal): Promise<void> {
     const rests = performance.now() < Math.max(this.#restsUntil, this.#readAt + shortestMs)
     if (this.#busy || rests) return
@@ -79,7 +77,7 @@ export class NodeMeter {
       this.release()
       if (signal.aborted) return
       this.#tasks = null
-      this.#error = toAppError(error, 'Reading its figures')
+      this.#error = toAppError(error, 'Reading the node metrics')
       this.#restsUntil = performance.now() + Math.min(restMs * 2 ** this.#failures, longestRestMs)
       this.#failures += 1
     } finally {
@@ -87,7 +85,7 @@ export class NodeMeter {
     }
   }
 
-  /** Ends what runs on the node; the next reading begins anew. */
+  /** Stops the script on the node. The next read starts it again. */
   release(): void {
     this.#reader?.close()
     this.#reader = null

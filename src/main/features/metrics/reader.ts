@@ -1,4 +1,4 @@
-// What reads a node's counters, whichever way there is.
+// Picks the best available way to read a node's counters.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Reading } from './counters.ts'
@@ -6,7 +6,7 @@ import { demoReader } from './demoReader.ts'
 import { EngineReader } from './engineReader.ts'
 import { shellReader } from './shellReader.ts'
 
-/** A task whose container runs on the node, as the swarm says. */
+/** A task that, according to the swarm, has a container on the node. */
 export interface ContainerOfTask {
   readonly id: string
   readonly serviceId: string
@@ -15,14 +15,14 @@ export interface ContainerOfTask {
 
 export interface Reader {
   /**
-   * May answer the same reading again where another one would cost too much.
-   * @throws AppError what keeps the node from answering; the reader is of no more use then
+   * May return the previous reading if a new one would be too expensive.
+   * @throws AppError if the node cannot be read. The reader is unusable afterward.
    */
   read(containers: readonly ContainerOfTask[], signal: AbortSignal): Promise<Reading>
   close(): void
 }
 
-/** @throws AppError what keeps the node from being reached */
+/** @throws AppError if the node is unreachable */
 export async function openReader(host: Host, signal: AbortSignal): Promise<Reader> {
   if (host.simulated !== undefined) return demoReader(host)
   try {
@@ -34,7 +34,7 @@ export async function openReader(host: Host, signal: AbortSignal): Promise<Reade
   }
 }
 
-/** The engine is asked instead. */
+/** After these errors, fall back to Docker's stats API. */
 const withoutShell: ReadonlySet<string> = new Set([
   'host.noShell',
   'host.commandFailed',

@@ -1,18 +1,18 @@
-// One answer of the program that counts on a node: see readerProgram.ts for its lines.
+// Parses one response of the reader script. See readerProgram.ts for the format.
 import type { MachineCounters, Reading, Share, TaskCounters } from './counters.ts'
 import type { ContainerOfTask } from './reader.ts'
 
-/** What the line of a container begins with. */
+/** Returns the key at the start of a container's line. */
 type KeyOf = (container: ContainerOfTask) => string | number | undefined
 
 export class Answer {
-  /** KiB; only where it was asked for. */
+  /** In KiB. Null unless requested. */
   disk: { readonly total: number; readonly free: number } | null = null
-  /** Whether it knows where containers lie. */
+  /** Whether the script could locate the containers' cgroups. */
   findsContainers = true
   readonly #lines = new Map<string, string>()
 
-  /** Takes one line; false once the answer is whole. */
+  /** Returns false once the response is complete. */
   take(line: string): boolean {
     const [key = ''] = line.split(' ', 1)
     if (key === '.') return false
@@ -25,7 +25,7 @@ export class Answer {
     return true
   }
 
-  /** @param disk the latest */
+  /** @param disk the most recent disk usage, which may be from an earlier response */
   reading(
     at: number,
     disk: Answer['disk'],
@@ -45,7 +45,7 @@ export class Answer {
   *#tasks(clock: number, keyOf: KeyOf, containers: readonly ContainerOfTask[]): Iterable<TaskCounters> {
     for (const container of containers) {
       const numbers = this.#numbers(String(keyOf(container)))
-      // It is gone, or began after this answer did.
+      // The container has exited, or started after this reading.
       if (numbers.length < 10) continue
       const [cpu, memoryUsed, memoryLimit, periods, throttled, ooms, read, written, received, sent] = numbers
       yield {

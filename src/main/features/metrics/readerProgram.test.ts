@@ -1,5 +1,4 @@
-// The program that counts on a node, run over made-up /proc and /sys trees with every awk of this machine, and what is made of
-// its answer.
+// Runs the reader program against fake /proc and /sys trees with every installed awk, and parses its output.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -25,7 +24,7 @@ const find = (name: string): string | null =>
   spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout.trim() || null
 const awks = ['mawk', 'gawk', 'busybox'].filter((name) => find(name) !== null)
 
-/** Runs it as a node would, on the made-up trees. */
+/** Runs the script as on a node, but against the fake trees. */
 function answerOf(
   awk: string,
   asked: readonly string[],
@@ -65,15 +64,15 @@ const containers = [
   { id: 't2', serviceId: 's1', containerId: other },
 ]
 
-describe.each(awks)('counted by %s', (awk) => {
-  it('tells machine and containers under cgroup v2', () => {
+describe.each(awks)('with %s', (awk) => {
+  it('reads the host and its containers with cgroup v2', () => {
     const at = `sys/fs/cgroup/system.slice/docker-${id}.scope`
     files({
       ...machine,
       'proc/pressure/cpu': 'some avg10=12.34 avg60=0.00 avg300=0.00 total=1\n',
       'proc/pressure/memory': 'some avg10=0.00 avg60=0.00 avg300=0.00 total=1\nfull avg10=0.50\n',
       'proc/pressure/io': 'some avg10=1.50 avg60=0.00 avg300=0.00 total=1\n',
-      // Its first process has gone into a group of its own below.
+      // The container's first process has moved into a child cgroup.
       'proc/4711/cgroup': `0::/system.slice/docker-${id}.scope/init\n`,
       'proc/4712/net/dev': own,
       [`${at}/cpu.stat`]:
@@ -105,7 +104,7 @@ describe.each(awks)('counted by %s', (awk) => {
     })
     expect(reading.machine.perCore).toHaveLength(2)
     expect(reading.machine.diskTotal).toBeGreaterThan(reading.machine.diskUsed ?? Infinity)
-    // The second one ended in this moment.
+    // The second container has just exited.
     expect([...reading.tasks]).toEqual([
       {
         taskId: 't1',
@@ -124,7 +123,7 @@ describe.each(awks)('counted by %s', (awk) => {
     ])
   })
 
-  it('tells containers under cgroup v1, and nothing of a network that is the machine’s', () => {
+  it('reads containers with cgroup v1, and omits traffic if they use the host network', () => {
     const at = (kind: string, file: string): string => `sys/fs/cgroup/${kind}/docker/${id}/${file}`
     files({
       ...machine,
@@ -159,7 +158,7 @@ describe.each(awks)('counted by %s', (awk) => {
     })
   })
 
-  it('says where it cannot find containers, and forgets those it is told to', () => {
+  it('reports cgroups that it cannot locate, and stops tracking removed containers', () => {
     files({ ...machine, 'proc/4711/cgroup': '0::/\n' })
     expect(answerOf(awk, [`+ 1 ${id} 4711`, 't']).answer.findsContainers).toBe(false)
     rmSync(join(folder, 'bin'), { recursive: true })

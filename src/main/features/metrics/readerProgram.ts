@@ -1,12 +1,12 @@
-// The program that counts on a node: one awk for good. It starts no other program but df each minute, writes nothing, and ends
-// with its stdin. Works with mawk, gawk and busybox, and with both versions of cgroups.
+// The long-running awk program that reads counters on a node. It spawns only df (once a minute), writes no
+// files, and exits when stdin closes. Works with mawk, gawk and BusyBox, and with cgroup v1 and v2.
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
 /**
- * Reads commands, answers in lines of fields; `-` is for what cannot be told.
+ * Reads commands and responds with lines of fields. `-` marks an unknown value.
  *
- *     + N ID [PID]  count container ID under the number N; the first one's PID shows where its cgroup lies
- *     - N           forget it
+ *     + N ID [PID]  track container ID as number N; the first container's PID locates the cgroups
+ *     - N           stop tracking N
  *     d             free space of Docker's folder
  *     t             one reading
  *
@@ -17,13 +17,13 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
  *     p cpu memory io
  *     d total free (KiB)
  *     N cpu (µs) memory limit periods throttledPeriods oomKills read written received sent
- *     N ?           it is gone
- *     ? where       where containers lie is not known
- *     .             the end of the answer
+ *     N ?           container N is gone
+ *     ? where       the containers' cgroups were not found
+ *     .             the end of the response
  *
- * Limits are read once: those of a task never change. Each path is built once and kept: the mawk of Debian 12 loses the name of
- * a file at each opening where the name is a new string. Numbers over 2^31 are passed on as text or by %.0f, which all of them
- * can. No single quote may stand in it.
+ * Limits are read once, because a task's limits never change. Paths are built once and reused, because mawk on
+ * Debian 12 leaks the file name each time it opens a newly built string. Numbers above 2^31 are printed as text
+ * or with %.0f, which every awk supports. The program must not contain single quotes.
  */
 const program = String.raw`
 function first(file,   line) { line = ""; getline line < file; close(file); return line }
@@ -124,13 +124,13 @@ $1 == "d" { space() }
 $1 == "t" { reading(); print "."; fflush() }
 `
 
-/** Lines and indents are there for us: the node gets one line less to show in its process list. */
+/** Strips the indentation to shorten the entry in the node's process list. */
 const packed = program.trim().replaceAll(/\n\s*/g, '\n')
 
 /**
- * The script for a node's shell. First it says which machine that is: name, kernel and memory in KiB.
- * Network cards are those with a device behind them; where none has one, as in a container, all called eth or en.
- * @param rootDir where its engine keeps its data
+ * The shell script that starts the program. It first prints the hostname and kernel version.
+ * It counts the network interfaces that have a device. If none has, as in a container, it counts eth* and en*.
+ * @param rootDir Docker's data root
  */
 export const readerScript = (rootDir: string): string => `
 swarmdeck_root=${shellQuote(rootDir)}; export swarmdeck_root

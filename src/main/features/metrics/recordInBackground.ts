@@ -1,4 +1,4 @@
-// Records the figures of saved clusters while nobody looks, so that there is a past to look at.
+// Records the metrics of saved clusters in the background, so that charts have a history.
 import type { Lease } from '../../core/store/lease.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Log } from '../../core/deps.ts'
@@ -8,9 +8,9 @@ import type { Metrics } from './metrics.ts'
 export interface RecordingParts {
   readonly metrics: Pick<Metrics, 'record'>
   readonly history: Pick<History, 'setWrites'>
-  /** Whose figures are recorded, as `chosenOf` chooses them. */
+  /** The connections to record, from `selectClusters`. */
   readonly chosen: () => ReadonlySet<string>
-  /** One program at a time records. */
+  /** Only one process records at a time. */
   readonly lease: Lease
   readonly log: Log
 }
@@ -18,12 +18,12 @@ export interface RecordingParts {
 /** Also the delay before recording starts, so that it does not slow down startup. */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
- * Each node keeps a connection open, often through one jump host for all. Clusters that somebody looked at last come first;
- * those beyond are recorded while somebody looks.
+ * Each node needs an open connection, often through a shared jump host. Recently viewed clusters have
+ * priority. Clusters over the limit are recorded only while they are watched.
  */
 export const mostNodes = 60
 
-/** @returns how to stop */
+/** @returns a function that stops recording */
 export function recordInBackground(parts: RecordingParts): () => void {
   const { metrics, history, lease } = parts
   const choose = (): void => metrics.record(lease.held ? parts.chosen() : new Set())
@@ -44,7 +44,7 @@ export function recordInBackground(parts: RecordingParts): () => void {
   }
 }
 
-/** The first, however big, and as many others as fit, in their order. @param sizeOf nodes of a cluster */
+/** Selects the first cluster regardless of size, then as many others as fit. @param sizeOf the node count */
 export function chosenOf(connectionIds: readonly string[], sizeOf: (id: string) => number): Set<string> {
   let left = mostNodes
   return new Set(

@@ -1,4 +1,4 @@
-// Reads a node through its shell: one program there that answers each time it is asked.
+// Reads a node's counters through its shell, with one long-running script that responds to each request.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { askJson } from '../../core/docker/ask.ts'
@@ -11,28 +11,28 @@ import type { ContainerOfTask, Reader } from './reader.ts'
 import { Answer } from './readerAnswer.ts'
 import { readerScript } from './readerProgram.ts'
 
-/** Free space changes slowly, and df is a program of its own; milliseconds. */
+/** Free space changes slowly, and each check spawns df. */
 const diskMs = 60_000
 
 const infoRecord = z.object({ Name: text, KernelVersion: text, DockerRootDir: text })
 const containerRecord = z.object({ State: z.object({ Pid: z.number() }) })
 
 /**
- * @throws AppError `host.noShell` where nothing can be run there, `host.commandFailed` where what it needs is missing,
- *   `nodeLink.otherMachine` where the shell is not on the engine's machine
+ * @throws AppError `host.noShell` without shell access, `host.commandFailed` if a required tool is missing,
+ *   `nodeLink.otherMachine` if the shell and Docker are on different hosts
  */
 export async function shellReader(host: Host, signal: AbortSignal): Promise<Reader> {
   const shell = await host.shell(signal)
-  // A machine whose engine is down has figures all the same.
+  // Host metrics are available even if Docker is down.
   const info = await infoOf(host, signal).catch((error: unknown) => {
     signal.throwIfAborted()
-    return toAppError(error, 'Asking the engine')
+    return toAppError(error, 'Querying Docker')
   })
   const isUp = !(info instanceof AppError)
   const talk = new Talk(shell, readerScript((isUp && info.DockerRootDir) || '/var/lib/docker'))
   try {
     const [, name, kernel] = (await talk.line(signal)).split(' ')
-    // A socket may lead to another machine, or into a virtual one, whose figures are not those of /proc here.
+    // The socket may lead to another host or a VM, which this shell's /proc does not describe.
     if (isUp && (name !== info.Name || kernel !== info.KernelVersion))
       throw new AppError(
         'nodeLink.otherMachine',
@@ -48,18 +48,18 @@ export async function shellReader(host: Host, signal: AbortSignal): Promise<Read
 async function infoOf(host: Host, signal: AbortSignal): Promise<z.infer<typeof infoRecord>> {
   const answer = await askJson(
     await host.engine(signal),
-    { path: '/info', about: 'the engine itself' },
+    { path: '/info', about: 'the system information' },
     signal,
   )
-  return parseRecord(infoRecord, answer, 'itself')
+  return parseRecord(infoRecord, answer, 'the system information')
 }
 
 class ShellReader implements Reader {
   readonly #talk: Talk
   readonly #host: Host
-  /** By container id: the number under which the program knows it. */
+  /** The script's number for each container id. */
   readonly #numbers = new Map<string, number>()
-  /** Whether the program knows where containers lie; `never` where it cannot find out. */
+  /** `never` if the script has failed to locate them. */
   #finds: boolean | 'never' = false
   #next = 0
   #diskAskedAt = -Infinity
@@ -74,7 +74,7 @@ class ShellReader implements Reader {
     let lacking: AppError | null = null
     const asked = await this.#wishes(containers, signal).catch((error: unknown) => {
       signal.throwIfAborted()
-      lacking = toAppError(error, 'Asking the engine for its containers')
+      lacking = toAppError(error, 'Inspecting the containers')
       return new Array<string>()
     })
     if (performance.now() - this.#diskAskedAt >= diskMs) {
@@ -109,7 +109,7 @@ class ShellReader implements Reader {
     this.#talk.close()
   }
 
-  /** What the program has to hear of containers that came and went. */
+  /** The commands that make the script track new containers and drop removed ones. */
   async #wishes(containers: readonly ContainerOfTask[], signal: AbortSignal): Promise<string[]> {
     if (this.#finds === 'never') return []
     const present = new Set(containers.map(({ containerId }) => containerId))
@@ -117,7 +117,7 @@ class ShellReader implements Reader {
     for (const [id] of gone) this.#numbers.delete(id)
     const come = [...present].filter((id) => !this.#numbers.has(id))
     const first = this.#finds || come.length === 0 ? null : await this.#running(come, signal)
-    // Nothing runs there yet, whatever the swarm says.
+    // No container is running yet, regardless of what the swarm reports.
     if (!this.#finds && first === null) return []
     this.#finds = true
     const added = (first === null ? come : [first.id, ...come.filter((id) => id !== first.id)]).map((id) => {
@@ -128,7 +128,7 @@ class ShellReader implements Reader {
     return [...gone.map(([, number]) => `- ${number}`), ...added]
   }
 
-  /** The first that has a process. */
+  /** The first container that has a PID. */
   async #running(ids: readonly string[], signal: AbortSignal): Promise<{ id: string; pid: number } | null> {
     const engine = await this.#host.engine(signal)
     for (const id of ids) {
@@ -144,7 +144,7 @@ class ShellReader implements Reader {
   }
 }
 
-/** A script that is spoken to line by line. */
+/** A line-based exchange with a running script. */
 class Talk {
   readonly #ended = new AbortController()
   readonly #lines: AsyncGenerator<string, void, undefined>
@@ -161,7 +161,7 @@ class Talk {
     this.#wake()
   }
 
-  /** The next line that it says. @throws AppError why there is none, or the signal's reason */
+  /** @throws AppError if the script has exited, or the signal's reason */
   async line(signal: AbortSignal): Promise<string> {
     const onAbort = (): void => this.#ended.abort(signal.reason)
     signal.addEventListener('abort', onAbort, { once: true })
@@ -169,15 +169,15 @@ class Talk {
       signal.throwIfAborted()
       const next = await this.#lines.next()
       if (next.done !== true) return next.value
-      throw new AppError('link.lost', 'The program that reads the figures has ended.')
+      throw new AppError('link.lost', 'The metrics script on the node has exited.')
     } finally {
       signal.removeEventListener('abort', onAbort)
     }
   }
 
-  /** The end of its input ends it. */
+  /** The script exits when its stdin closes. */
   close(): void {
-    this.#ended.abort(new AppError('cancelled', 'The figures are no longer read.'))
+    this.#ended.abort(new AppError('cancelled', 'Metrics collection has stopped.'))
     this.#wake()
     this.#lines.return().catch(() => {})
   }

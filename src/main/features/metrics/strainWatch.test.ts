@@ -1,4 +1,3 @@
-// What counts as strain, from readings with made-up times.
 import { expect, it } from 'vitest'
 import type { NodeFigures, TaskFigures } from '../../../shared/model/metrics.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
@@ -43,7 +42,7 @@ const node: NodeFigures = {
 }
 const kinds = (strains: readonly Strain[]) => strains.map(({ kind }) => kind)
 
-it('tells a peak from what lasts, and does not come and go around the threshold', () => {
+it('ignores short peaks and does not flap around the threshold', () => {
   const watch = new StrainWatch()
   const at = (minute: number, memoryUsed: number) =>
     kinds(watch.take({ at: minutes(minute), nodes: [], tasks: [task({ memoryUsed })] }))
@@ -55,7 +54,7 @@ it('tells a peak from what lasts, and does not come and go around the threshold'
   expect(at(6, 92)).toEqual([])
 })
 
-it('tells kills for a while, but not those of before it looked', () => {
+it('reports new OOM kills for a while, but not kills from before the first reading', () => {
   const watch = new StrainWatch()
   const at = (minute: number, oomKills: number) =>
     watch.take({ at: minutes(minute), nodes: [], tasks: [task({ oomKills })] })
@@ -65,7 +64,7 @@ it('tells kills for a while, but not those of before it looked', () => {
   expect(at(17, 5)).toEqual([])
 })
 
-it('tells the first kill of a whole container, unless it is long ago', () => {
+it('reports the first OOM kill of a whole container, unless it was long ago', () => {
   const watch = new StrainWatch()
   watch.noteKill('old', Date.parse(minutes(0)))
   watch.noteKill('leak', Date.parse(minutes(20)))
@@ -73,7 +72,7 @@ it('tells the first kill of a whole container, unless it is long ago', () => {
   expect(found).toMatchObject([{ kind: 'outOfMemory', id: 'leak', amount: 1 }])
 })
 
-it('says what strains a cluster in its health, with names and what helps', () => {
+it('shows resource pressure in the cluster health while the node exists', () => {
   const nodes = [node]
   const strains = new StrainWatch().take({ at: minutes(0), nodes, tasks: [] })
   const state = { ...sampleState({ nodes: [sampleNode()], services: [sampleService()] }), strains }

@@ -1,14 +1,13 @@
-// Finds what strains a cluster in one reading of its figures after the other. A peak is none: it has to last.
+// Detects sustained resource pressure in successive metrics readings. Short peaks are ignored.
 import type { TaskFigures } from '../../../shared/model/metrics.ts'
 import type { Strain } from '../../core/state/health/strain.ts'
 import type { Measured } from './clusterMeter.ts'
 
 interface Rule {
-  /** From here on it strains, */
+  /** In percent. */
   readonly from: number
-  /** and until it falls below this, so that it does not come and go. */
+  /** Lower than `raiseAt`, to prevent flapping. */
   readonly until: number
-  /** Milliseconds. */
   readonly lasting: number
 }
 const minute = 60_000
@@ -21,19 +20,19 @@ const rules: Record<
   memoryNearLimit: { from: 95, until: 90, lasting: 2 * minute },
   throttled: { from: 25, until: 15, lasting: 5 * minute },
 }
-/** A kill is over at once; this long it is told. */
+/** An OOM kill is instantaneous, so it stays reported for this long. */
 export const killsToldFor = 15 * minute
 
 export class StrainWatch {
-  /** Since when each lasts, by kind and id. */
+  /** When each condition started, by kind and id. */
   readonly #since = new Map<string, number>()
-  /** By task, for those that had any. */
+  /** OOM kill counts by task id. Tasks without kills are omitted. */
   #kills: ReadonlyMap<string, number> = new Map()
   /** Nodes whose tasks were read before. */
   #known: ReadonlySet<string> = new Set()
   #killed: { readonly serviceId: string; readonly at: number; readonly count: number }[] = []
 
-  /** What lasts by now. */
+  /** Returns the conditions that have lasted long enough. */
   take({ at, nodes, tasks }: Pick<Measured, 'at' | 'nodes' | 'tasks'>): Strain[] {
     const now = Date.parse(at)
     const found: Strain[] = []
@@ -53,7 +52,7 @@ export class StrainWatch {
     }
     const worst = { memoryNearLimit: new Map<string, number>(), throttled: new Map<string, number>() }
     const note = (kind: keyof typeof worst, id: string, amount: number): void => {
-      // Most tasks are far below.
+      // Most tasks are far below the threshold.
       if (amount < rules[kind].until) return
       worst[kind].set(id, Math.max(amount, worst[kind].get(id) ?? 0))
     }
@@ -72,19 +71,19 @@ export class StrainWatch {
     return [...found, ...this.#killsOf(killed, read, now)]
   }
 
-  /** The kernel killed the main process of a task: its counter went with the container. @param at milliseconds */
+  /** For a kill of a task's main process, whose counter disappears with the container. @param at milliseconds */
   noteKill(serviceId: string, at: number): void {
     this.#killed.push({ serviceId, at, count: 1 })
   }
 
-  /** @param tasks those that had any @param read nodes whose tasks were read */
+  /** @param tasks the tasks with OOM kills @param read nodes whose tasks were read */
   #killsOf(tasks: readonly TaskFigures[], read: ReadonlySet<string>, now: number): Strain[] {
     const kills = new Map<string, number>()
     for (const { taskId, serviceId, nodeId, oomKills } of tasks) {
       if (oomKills === null) continue
       kills.set(taskId, oomKills)
       const count = oomKills - (this.#kills.get(taskId) ?? 0)
-      // What was killed before this program looked may be long ago.
+      // Kills in a node's first reading may have happened long ago.
       if (count > 0 && this.#known.has(nodeId)) this.#killed.push({ serviceId, at: now, count })
     }
     this.#kills = kills

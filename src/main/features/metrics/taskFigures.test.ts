@@ -1,4 +1,3 @@
-// Rates of tasks from two readings, and their sums by service.
 import { expect, test } from 'vitest'
 import type { TaskCounters } from './counters.ts'
 import { NodeTasks } from './taskFigures.ts'
@@ -29,7 +28,7 @@ const now = new NodeTasks('n1')
     task('a', 'web', { ...busy, ...bytes, oomKills: 2 }),
   ])
 
-test('a task has rates from its own reading before, wherever it stands now; none where it is new or a counter went back', () => {
+test('computes rates per task regardless of order, and none for new tasks or reset counters', () => {
   const [fresh, b, a] = now
   expect(a).toEqual({
     taskId: 'a',
@@ -50,7 +49,7 @@ test('a task has rates from its own reading before, wherever it stands now; none
   expect(now.ofService('web')).toEqual([b, a])
 })
 
-test('a service adds up what its tasks tell, and has a limit only where each has one', () => {
+test('sums the tasks of a service, and reports a limit only if every task has one', () => {
   const other = new NodeTasks('n2').take([
     ...Array.from({ length: 40 }, (_, at) => task(`d${at}`, 'removed')),
     task('c', 'db'),

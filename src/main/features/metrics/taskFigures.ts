@@ -1,10 +1,10 @@
-// The figures of the tasks on one node, and their sums by service. They lie in rows of numbers, NaN for what is not known: as
-// objects, those of a hundred thousand tasks take 150 MB.
+// The metrics of one node's tasks, and their totals by service. They are stored in typed arrays, with NaN for
+// unknown values, because 100,000 tasks would take 150 MB as objects.
 import type { ServiceFigures, TaskFigures } from '../../../shared/model/metrics.ts'
 import type { TaskCounters } from './counters.ts'
 import { bytesPerSecond, percent, perSecond, rounded } from './figures.ts'
 
-/** Where each number lies in a row. The figures come first, those that add up before the others; then what the next reading needs. */
+/** Column offsets: the summable metrics, then the other metrics, then raw counters for the next reading. */
 const place = {
   cpuPercent: 0,
   throttledPercent: 1,
@@ -26,7 +26,6 @@ const place = {
 } as const
 const width = Object.keys(place).length
 const summed = place.oomKills
-/** Room is made for so many tasks at once. */
 const moreRows = 16
 
 const known = (value = NaN): number | null => (Number.isNaN(value) ? null : value)
@@ -41,7 +40,7 @@ export class NodeTasks implements Iterable<TaskFigures> {
     this.nodeId = nodeId
   }
 
-  /** Takes the next reading in place of the one before; the first has levels, but no rates. */
+  /** Replaces the previous reading. The first reading has gauges but no rates. */
   take(tasks: Iterable<TaskCounters>): this {
     const before = { taskIds: this.#taskIds, rows: this.#rows.slice() }
     this.#taskIds = []
@@ -59,7 +58,7 @@ export class NodeTasks implements Iterable<TaskFigures> {
     for (const task of tasks) {
       row += 1
       if (row * width === this.#rows.length) this.#grow()
-      // They mostly come in the same order.
+      // Tasks usually arrive in the same order as last time.
       earlier =
         before.taskIds[earlier + 1] === task.taskId ? earlier + 1 : before.taskIds.indexOf(task.taskId)
       this.#taskIds.push(task.taskId)
@@ -94,7 +93,7 @@ export class NodeTasks implements Iterable<TaskFigures> {
     return this.#serviceIds.flatMap((each, row) => (each === serviceId ? this.#figures(row) : []))
   }
 
-  /** @param running tasks that run, by service; those of no service here are left out */
+  /** @param running running task counts by service id. Tasks of other services are ignored. */
   static byService(nodes: readonly NodeTasks[], running: ReadonlyMap<string, number>): ServiceFigures[] {
     const places = new Map([...running.keys()].map((id, at) => [id, at]))
     const measured = new Uint32Array(running.size)

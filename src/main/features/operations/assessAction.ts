@@ -174,7 +174,7 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   )
   const changes = await readUnchanged(affected, false, context)
   const assessments = (await assessData(changes, depsFor(context, nodes), signal)).map((each) => {
-    // A risk that exists without this change is not its doing.
+    // Ignore risks that exist even without this change.
     const earlier = findMove(each.change, each.location, each.volumes, others)
     return { ...each, risks: each.risks.filter(({ text }) => text !== earlier?.text) }
   })

@@ -1,4 +1,4 @@
-// An operation as it stands when the engine has accepted its action.
+// Creates the initial operation for an action that Docker has accepted.
 import { randomUUID } from 'node:crypto'
 import { commandLine, inWords, withoutSecrets } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -10,7 +10,7 @@ export function begun(
 ): Operation {
   const at = new Date().toISOString()
   const action = withoutSecrets(accepted)
-  const detail = next.kind === 'steps' ? 'Begun' : 'Accepted by the engine'
+  const detail = next.kind === 'steps' ? 'Started' : 'Accepted by Docker'
   return {
     id: randomUUID(),
     connectionId,

@@ -56,7 +56,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** The program that starts after the one that noted, on a cluster that is not seen yet. */
+/** Simulates the next Swarmdeck start, before the cluster state is known. */
 function next() {
   const book = unfinishedBook(store.database, () => false)
   const listed = new Map<string, Operation>()
@@ -102,23 +102,23 @@ it('reports the leftovers of a restore after a crash', () => {
   expect(next().listed.get('o1')?.error?.message).toMatch(/ana\. web stays stopped\.$/)
 })
 
-describe('an operation whose program was killed', () => {
+describe('an operation whose process was killed', () => {
   beforeEach(() => unfinishedBook(store.database, () => true).note(draining, 'ana'))
 
-  it('is told by the next one, with how the node was left, who began it, and the way back', () => {
+  it('is listed at the next start with the node state, the user and an undo', () => {
     const program = next()
     expect(program.listed.size).toBe(0)
     program.see(nodeOf('node3', { availability: 'pause' }))
     expect(program.listed.get('o1')).toMatchObject({
       state: 'stopped',
       detail: 'node3 is still paused: it takes no new tasks',
-      steps: [{ state: 'done' }, { state: 'skipped', detail: 'Cut off in the middle' }, { state: 'skipped' }],
-      error: { message: expect.stringContaining('begun by ana'), details: { cutOff: true } },
+      steps: [{ state: 'done' }, { state: 'skipped', detail: 'Interrupted' }, { state: 'skipped' }],
+      error: { message: expect.stringContaining('started by ana'), details: { cutOff: true } },
       undo: { kind: 'node.availability', node: 'id-node3', availability: 'active' },
     })
   })
 
-  it('is told again by each further one, until the node is as before', () => {
+  it('is listed again at every start until the node is restored', () => {
     next().see(nodeOf('node3', { availability: 'drain' }))
     const program = next()
     program.see(nodeOf('node3', { availability: 'drain' }))
@@ -129,7 +129,7 @@ describe('an operation whose program was killed', () => {
     expect(unfinishedBook(store.database, () => false).left()).toEqual([])
   })
 
-  it('offers the way back once a node is up again that was down when the next one saw it', () => {
+  it('offers the undo once a down node is up again', () => {
     const program = next()
     program.see(nodeOf('node3', { availability: 'drain', state: 'down' }))
     expect(program.listed.get('o1')).toMatchObject({ undo: null })
@@ -140,19 +140,19 @@ describe('an operation whose program was killed', () => {
     })
   })
 
-  it('is not told where the node left the list meanwhile', () => {
+  it('is not listed if the node has been removed', () => {
     const program = next()
     program.see(nodeOf('node2'))
     expect(program.listed.size).toBe(0)
   })
 
-  it('keeps nothing of what programs printed', () => {
+  it('is stored without its log', () => {
     const [left] = unfinishedBook(store.database, () => false).left()
     expect(left?.operation.log).toEqual([])
   })
 })
 
-describe('a deploy of an app that was cut off', () => {
+describe('an interrupted app deploy', () => {
   const deploy: Operation = {
     ...draining,
     action: {
@@ -172,7 +172,7 @@ describe('a deploy of an app that was cut off', () => {
   }
   beforeEach(() => unfinishedBook(store.database, () => true).note(deploy, 'ana'))
 
-  it('is told with what runs now, and is among the builds once', () => {
+  it('is listed with the current state of the app, and recorded as a build once', () => {
     const program = next()
     program.see()
     expect(program.listed.get('o1')).toMatchObject({ state: 'stopped', detail: 'shop was not created' })
@@ -182,7 +182,7 @@ describe('a deploy of an app that was cut off', () => {
   })
 })
 
-describe('a removal that was cut off after the node was demoted', () => {
+describe('a removal that was interrupted after the demotion', () => {
   const removal: Operation = {
     ...draining,
     action: { kind: 'node.remove', node: 'node3', force: false, was: 'manager' },
@@ -190,7 +190,7 @@ describe('a removal that was cut off after the node was demoted', () => {
   }
   beforeEach(() => unfinishedBook(store.database, () => true).note(removal, 'ana'))
 
-  it('is told although the node takes tasks as before, and offers to promote it again', () => {
+  it('is listed even though the node is active, and offers to promote it again', () => {
     const program = next()
     program.see(nodeOf('node3'))
     expect(program.listed.get('o1')).toMatchObject({
@@ -201,7 +201,7 @@ describe('a removal that was cut off after the node was demoted', () => {
     expect(program.listed.size).toBe(0)
   })
 
-  it('offers to activate it once it is promoted again, where it was drained too', () => {
+  it('offers to activate a drained node after it is promoted again', () => {
     const program = next()
     program.see(nodeOf('node3', { availability: 'drain' }))
     expect(program.listed.get('o1')?.detail).toMatch(/^node3 was a manager and is a worker now; .*drain/)
@@ -212,7 +212,7 @@ describe('a removal that was cut off after the node was demoted', () => {
     })
   })
 
-  it('is not told of a node that was a worker before', () => {
+  it('is not listed if the node was already a worker', () => {
     const action = { kind: 'node.remove', node: 'node3', force: false, was: 'worker' } as const
     unfinishedBook(store.database, () => true).note({ ...removal, action }, 'ana')
     const program = next()
@@ -221,8 +221,8 @@ describe('a removal that was cut off after the node was demoted', () => {
   })
 })
 
-describe('an operation that is under way', () => {
-  it('is no other program’s to tell', () => {
+describe('an operation in progress', () => {
+  it('is not reported as interrupted while its process is alive', () => {
     unfinishedBook(store.database).note(draining, 'ana')
     store.database.exec(
       `UPDATE unfinished_operations SET program = '1 other', at = '${new Date().toISOString()}'`,
@@ -230,23 +230,23 @@ describe('an operation that is under way', () => {
     expect(unfinishedBook(store.database, () => true).left()).toEqual([])
   })
 
-  it('of another kind is told at once, whatever its cluster shows', () => {
+  it('of another kind is listed immediately, without the cluster state', () => {
     const action = { kind: 'cluster.rebalance', services: ['web'] } as const
     unfinishedBook(store.database).note({ ...draining, action: { ...action, services: ['web'] } }, 'ana')
     const program = next()
-    expect(program.listed.get('o1')?.detail).toBe('What had not begun was left out')
+    expect(program.listed.get('o1')?.detail).toBe('The remaining steps were skipped')
     expect(program.watched()).toBe(0)
   })
 
-  it('promises no way on or back where it offers none', () => {
+  it('does not suggest continuing or undoing if neither is available', () => {
     const action = { kind: 'swarm.restore', backup: 'b1' } as const
     const steps: Operation['steps'] = [
       { title: 'Make node4 the only manager', state: 'running', detail: 'Asking node4 to go on alone' },
     ]
     unfinishedBook(store.database).note({ ...draining, action, steps, undo: null }, 'ana')
     const told = next().listed.get('o1')
-    expect(told?.detail).toBe('Whether node4 leads is not known')
-    expect(told?.error?.hint).toMatch(/^Look how it stands now/)
-    expect(told?.log.map(({ text }) => text)).toContain('Or put back what was there before, on node4:')
+    expect(told?.detail).toBe('It is not known whether node4 is the leader')
+    expect(told?.error?.hint).toMatch(/^Check the current state/)
+    expect(told?.log.map(({ text }) => text)).toContain('Or restore the previous state on node4:')
   })
 })

@@ -1,5 +1,5 @@
-// Operations that a program was killed or closed in the middle of: the next one lists them as stopped, with what is left of
-// them in the cluster, so that the user can go on or put it back.
+// Operations that were interrupted by a crash or a quit. The next start lists them as stopped, along with their
+// effect on the cluster, so that the user can resume or undo them.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { recordIn } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -11,22 +11,22 @@ import { leftByForcing } from './cutOffForcing.ts'
 import type { Operations } from './operations.ts'
 import type { Unfinished } from './unfinishedBook.ts'
 
-/** What of it is still so, one clause; null where nothing is, or it is not known yet. */
+/** What an interrupted operation left in the cluster. `unknown` until the cluster state is available. */
 export type Rest =
   | {
       readonly detail: string
       readonly undo: Operation['undo']
-      /** What else is to be known, a line each. */
+      /** Additional lines for the log. */
       readonly log?: readonly string[]
     }
   | 'nothing'
   | 'unknown'
 
-/** What leaves a node without new tasks on its way. */
+/** Whether the operation pauses or drains a node. */
 export const emptiesNode = ({ action }: Operation): boolean =>
   action.kind === 'node.drain' || action.kind === 'node.remove'
 
-/** Pure. @param state the live picture; null where nobody opened that cluster yet */
+/** @param state null if the cluster has not been opened yet */
 export function restOf(operation: Operation, state: ClusterState | null): Rest {
   const { action, target, undo } = operation
   if (action.kind === 'swarm.restore' || action.kind === 'swarm.forceNew') {
@@ -38,16 +38,16 @@ export function restOf(operation: Operation, state: ClusterState | null): Rest {
   if (action.kind === 'service.exec')
     return { detail: 'The command may still be running in its container', undo }
   if (!emptiesNode(operation)) {
-    return { detail: 'What had not begun was left out', undo }
+    return { detail: 'The remaining steps were skipped', undo }
   }
   if (state?.synced !== true || state.problem !== null) return 'unknown'
   const node = state.nodes.get(target.id ?? '')
   if (node === undefined) return 'nothing'
   const before = undo?.kind === 'node.availability' ? undo.availability : 'active'
-  // A removal demotes first: what looks like any worker may be a manager that the swarm has lost.
+  // A removal demotes the node first, so what looks like a normal worker may be a lost manager.
   const isDemoted = action.kind === 'node.remove' && action.was === 'manager' && node.role === 'worker'
   if (!isDemoted && node.availability === before && node.state === 'ready') return 'nothing'
-  // Without `from`: it holds whether it was paused or drained when it was cut off.
+  // Omit `from`, so that the undo works whether the node was left paused or drained.
   const back = { kind: 'node.availability', node: node.id, availability: before } as const
   if (!isDemoted) return { detail: standing(node), undo: node.state === 'ready' ? back : null }
   const promoted = { kind: 'node.role', node: node.id, role: 'manager', force: false } as const
@@ -69,8 +69,8 @@ function restOfDeploy(
   const versions = recordIn(service.labels)?.versions ?? []
   const now = versions.find(({ image }) => image === service.image)?.commit ?? 'another version'
   return commit.startsWith(now)
-    ? { detail: `${app} was given commit ${now} all the same`, undo }
-    : { detail: `${app} runs ${now} as before`, undo: null }
+    ? { detail: `${app} was still updated to commit ${now}`, undo }
+    : { detail: `${app} is still running ${now}`, undo: null }
 }
 
 function standing({ hostname, availability, state }: SwarmNode): string {
@@ -79,7 +79,7 @@ function standing({ hostname, availability, state }: SwarmNode): string {
   return `${hostname} is still ${availability === 'drain' ? 'set to drain: it takes no tasks' : 'in the swarm'}`
 }
 
-/** As the list shows it. Pure. @param at ISO time of this start */
+/** @param at the ISO time of the current startup */
 export function asCutOff(
   { operation, who, leftovers = [] }: Unfinished,
   rest: Exclude<Rest, string>,
@@ -87,13 +87,13 @@ export function asCutOff(
 ): Operation {
   const message =
     operation.state === 'running'
-      ? `Swarmdeck ended in the middle of this, begun by ${who}.`
+      ? `This operation, started by ${who}, was interrupted when Swarmdeck exited.`
       : `This operation, started by ${who}, was canceled when Swarmdeck quit.`
   const error = new AppError('cancelled', [message, ...leftovers.map((each) => `${each}.`)].join(' '), {
     hint:
       rest.undo !== null || emptiesNode(operation) || operation.action.kind === 'swarm.backup'
-        ? 'Go on with it, or put back what it did.'
-        : 'Look how it stands now, and begin it again where something is missing.',
+        ? 'Continue the operation, or undo its changes.'
+        : 'Check the current state, and run the operation again if it is incomplete.',
     details: { cutOff: true, who },
   })
   return {
@@ -101,7 +101,7 @@ export function asCutOff(
     state: 'stopped',
     detail: rest.detail,
     steps: operation.steps.map((step) => {
-      if (step.state === 'running') return { ...step, state: 'skipped', detail: 'Cut off in the middle' }
+      if (step.state === 'running') return { ...step, state: 'skipped', detail: 'Interrupted' }
       return step.state === 'waiting' ? { ...step, state: 'skipped', detail: 'Not begun' } : step
     }),
     error: error.toData(),
@@ -118,18 +118,18 @@ export interface CutOffParts {
 }
 
 /**
- * Lists each once its cluster is seen, and takes it off the list when nothing is left of it: somebody put it back, or went
- * on with it. @returns how to stop
+ * Lists each operation once its cluster state is known, and removes it after it has been undone or completed.
+ * @returns a function that stops watching
  */
 export function tellCutOff({ left, clusters, operations }: CutOffParts): () => void {
   const open = new Map(left.map((each) => [each.operation.id, each]))
-  /** By id, with what was offered to put it back. */
+  /** The undo action on offer, by operation id. */
   const listed = new Map<string, Operation['undo']>()
   if (open.size === 0) return () => {}
-  /** A node that was promoted again may still be drained: the second half of the way back. */
+  /** A node that was promoted again may still be drained, which needs a second undo. */
   const isHalfBack = (id: string, { undo }: Exclude<Rest, string>): boolean =>
     listed.get(id)?.kind === 'node.role' && undo?.kind === 'node.availability'
-  /** A node that was down when it was listed can be put back once it is up again. */
+  /** Undo becomes available when a node that was down is up again. */
   const isBackUp = (id: string, { undo }: Exclude<Rest, string>): boolean =>
     listed.get(id) === null && undo !== null
   const look = (): void => {

@@ -1,4 +1,3 @@
-// What the next program says of a restore, or of a forced new cluster, that ended with the one before.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,33 +9,33 @@ import { leftByForcing } from './cutOffForcing.ts'
 
 const restore = { kind: 'swarm.restore', backup: 'b1' } as const
 const folder = '/var/lib/docker/swarm.before-restore-20260131T100000Z'
-/** As noted last: the state was put in place, and this became of making node4 the only manager. */
+/** The journal after the swarm data was replaced. `state` is that of the last step. */
 const noted = (state: OperationStep['state'], kept: string | null = folder): OperationStep[] => [
   { title: 'Put it in place, with the engine of node4 down', state: 'done', detail: replacedDetail(kept) },
   { title: 'Wait for the engine of node4', state: state === 'waiting' ? 'running' : 'done', detail: '' },
   { title: onlyManagerTitle('node4'), state, detail: '' },
 ]
 
-describe('a restore that was cut off', () => {
-  it('before the machine could lead is undone there by itself', () => {
+describe('an interrupted restore', () => {
+  it('rolls back automatically if the node was not the leader yet', () => {
     const { detail, log } = leftByForcing({ action: restore, steps: noted('waiting') })
     expect(detail).toBe(
-      'node4 is as it was before, or puts that back by itself within some minutes, unless it leads the restored swarm by then',
+      'node4 is unchanged, or rolls back automatically within a few minutes, unless it is the leader of the restored swarm by then',
     )
     expect(log[0]).toBe(
-      'If node4 leads it, or was itself restarted meanwhile, what was there before is put back by hand:',
+      'If node4 has become the leader or was rebooted, restore the previous state manually:',
     )
     expect(log[2]).toContain('test -d swarm.before-restore-20260131T100000Z')
   })
 
-  it('after the machine led has nothing left to do', () => {
+  it('needs no action if the node is already the leader', () => {
     expect(leftByForcing({ action: restore, steps: noted('done') })).toEqual({
-      detail: 'node4 leads',
+      detail: 'node4 is the leader',
       log: [],
     })
   })
 
-  it('in the moment between names the way on, and commands that put back what was there', () => {
+  it('explains how to continue or roll back if the outcome is unknown', () => {
     const root = mkdtempSync(join(tmpdir(), 'a docker root '))
     try {
       const before = 'swarm.before-restore-20260131T100000Z'
@@ -44,8 +43,8 @@ describe('a restore that was cut off', () => {
         action: restore,
         steps: noted('running', join(root, before)),
       })
-      expect(detail).toBe('Whether node4 leads is not known')
-      expect(log[0]).toContain('offers to force a new one on node4')
+      expect(detail).toBe('It is not known whether node4 is the leader')
+      expect(log[0]).toContain('offers to force a new cluster on node4')
       expect(log[2]).toBe('sudo systemctl stop docker.socket docker.service')
       for (const [name, content] of [
         ['swarm', 'restored'],
@@ -58,7 +57,7 @@ describe('a restore that was cut off', () => {
       execFileSync('sh', ['-c', moving])
       expect(readFileSync(join(root, 'swarm', 'wal'), 'utf8')).toBe('present')
       expect(readdirSync(root).sort()).toEqual(['swarm', 'swarm.restored-20260131T100000Z'])
-      // Once more, or where the machine has put it back itself, it moves nothing.
+      // After a rollback, manual or automatic, the command moves nothing.
       expect(() => execFileSync('sh', ['-c', moving])).toThrow('Command failed')
       expect(readFileSync(join(root, 'swarm', 'wal'), 'utf8')).toBe('present')
     } finally {
@@ -66,14 +65,14 @@ describe('a restore that was cut off', () => {
     }
   })
 
-  it('on a machine that was in no swarm says how it gets out of the restored one', () => {
+  it('explains how to leave the restored swarm if the node was in no swarm before', () => {
     expect(leftByForcing({ action: restore, steps: noted('running', null) }).log.at(-1)).toBe(
       'docker swarm leave --force',
     )
   })
 })
 
-it('a forced new cluster that was cut off says that the key of the machine may lie open', () => {
+it('an interrupted forced new cluster warns that the key may be unencrypted', () => {
   const open: OperationStep = {
     title: 'Open the key of node4 with the unlock key',
     state: 'done',
@@ -82,12 +81,12 @@ it('a forced new cluster that was cut off says that the key of the machine may l
   const forcing: OperationStep = { title: onlyManagerTitle('node4'), state: 'running', detail: '' }
   const action = { kind: 'swarm.forceNew' } as const
   expect(leftByForcing({ action, steps: [open, forcing] }).log.at(-1)).toBe(
-    'Until then its key may lie open on its disk.',
+    'Until then, its key may be stored unencrypted on its disk.',
   )
   expect(leftByForcing({ action, steps: [forcing] }).log).toHaveLength(1)
 })
 
-it('one whose engine was started in no swarm for it goes on by hand: its page does not know of the old one', () => {
+it('gives the manual command if Docker was started outside the swarm', () => {
   const steps: OperationStep[] = [
     { title: 'Start the engine of node4 in no swarm', state: 'done', detail: outsideDetail },
     { title: onlyManagerTitle('node4'), state: 'running', detail: 'Asking node4 to go on alone' },

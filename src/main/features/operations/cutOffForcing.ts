@@ -1,5 +1,6 @@
-// What a restore, or forcing a new cluster, may have left on its machine where Swarmdeck ended in the middle. The machine
-// undoes by itself whatever it was not told to keep; that is told it in the moment before it may lead (raftState/jobScript.ts).
+// Describes the state of a node after an interrupted swarm restore or forced new cluster. The node rolls back
+// automatically unless Swarmdeck confirms the change, which happens just before the node can become the leader
+// (see raftState/jobScript.ts).
 import { basename, dirname } from 'node:path/posix'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
@@ -14,43 +15,46 @@ import {
 export interface LeftThere {
   /** One clause. */
   readonly detail: string
-  /** What to do about it, a line each; commands stand alone. */
+  /** Instructions, one per line. Commands get their own lines. */
   readonly log: readonly string[]
 }
 
-/** Pure. @param operation `swarm.restore` or `swarm.forceNew` as it was noted last */
+/** @param operation the last journal entry of a `swarm.restore` or `swarm.forceNew` */
 export function leftByForcing({ action, steps }: Pick<Operation, 'action' | 'steps'>): LeftThere {
   const forcing = steps.find(({ title }) => onlyManagerOf(title) !== null)
   const name = onlyManagerOf(forcing?.title ?? '')
-  if (forcing === undefined || name === null) return { detail: 'Nothing had begun', log: [] }
+  if (forcing === undefined || name === null) return { detail: 'No step had started', log: [] }
   const folder = steps.map((step) => replacedFolder(step.detail)).find((found) => found !== null) ?? null
-  if (forcing.state === 'done') return { detail: `${name} leads`, log: [] }
+  if (forcing.state === 'done') return { detail: `${name} is the leader`, log: [] }
   if (forcing.state === 'waiting' || forcing.detail === 'Not begun') {
-    const detail = `${name} is as it was before, or puts that back by itself within some minutes`
+    const detail = `${name} is unchanged, or rolls back automatically within a few minutes`
     if (folder === null) return { detail, log: [] }
-    // The only manager of its swarm needs nobody to lead it again, and the machine keeps what leads.
+    // A swarm's only manager elects itself, and the node does not roll back once it is the leader.
     return {
-      detail: `${detail}, unless it leads the restored swarm by then`,
+      detail: `${detail}, unless it is the leader of the restored swarm by then`,
       log: [
-        `If ${name} leads it, or was itself restarted meanwhile, what was there before is put back by hand:`,
+        `If ${name} has become the leader or was rebooted, restore the previous state manually:`,
         ...putBack(folder),
       ],
     }
   }
-  const detail = `Whether ${name} leads is not known`
-  // Such an engine does not know that it was in a swarm, and neither does its page.
+  const detail = `It is not known whether ${name} is the leader`
+  // Docker was started outside any swarm, so the cluster page cannot offer a recovery.
   const isOutside = steps.some((step) => step.detail === outsideDetail)
   const goOn = isOutside
-    ? `Where nobody leads, this goes on, on ${name}: docker swarm init --force-new-cluster. Any other new swarm there erases what it knew.`
-    : `Where nobody leads, the page of this cluster offers to force a new one on ${name}: that goes on.`
+    ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm there in any other way erases its swarm data.`
+    : `If there is no leader, continue on the cluster page, which offers to force a new cluster on ${name}.`
   if (action.kind !== 'swarm.restore') {
     const isOpen = steps.some(({ title }) => title.startsWith('Open the key'))
-    return { detail, log: isOpen ? [goOn, 'Until then its key may lie open on its disk.'] : [goOn] }
+    return {
+      detail,
+      log: isOpen ? [goOn, 'Until then, its key may be stored unencrypted on its disk.'] : [goOn],
+    }
   }
-  return { detail, log: [goOn, `Or put back what was there before, on ${name}:`, ...putBack(folder)] }
+  return { detail, log: [goOn, `Or restore the previous state on ${name}:`, ...putBack(folder)] }
 }
 
-/** Moves nothing where the folder is gone: then it was put back already. */
+/** The commands move nothing if the folder is gone, which means that the rollback already happened. */
 function putBack(folder: string | null): string[] {
   if (folder === null) return ['docker swarm leave --force']
   const kept = basename(folder)

@@ -97,7 +97,7 @@ it('refuses a deploy, an automatic deploy and a canary before they start', async
     await expect(demo.run(action)).rejects.toMatchObject({ code: 'data.atRisk' })
 })
 
-it('does not ask about a first deploy, or about changes that pin the app or restart nothing', async () => {
+it('needs no confirmation for a first deploy, or for changes that pin the app or restart nothing', async () => {
   const volumes = [{ name: 'notes_data', path: '/data' }]
   const actions: ActionInput[] = [
     await deployOf('fresh'),
@@ -125,7 +125,7 @@ it('deploys an app once it is pinned, and keeps the pin and the mount', async ()
   })
 }, 120_000)
 
-it('takes acceptDataLoss over REST', async () => {
+it('accepts acceptDataLoss over REST', async () => {
   const host = await startTestHost(demo.app.handlers)
   onTestFinished(() => host.close())
   const post = (body: object) =>

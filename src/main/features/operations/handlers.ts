@@ -1,4 +1,4 @@
-// Changing the cluster: look first, run, follow. Read-only connections are refused in the operations, for every caller.
+// Previews, runs and follows actions. `Operations` enforces read-only connections for all callers.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Operations } from './operations.ts'
@@ -35,7 +35,7 @@ export function actionsHandlers({
     clear: async ({ operationIds }) => operations.clear(operationIds),
     get: async ({ operationId }) => operations.get(operationId),
     watch: (_, { signal }) => operations.watch(signal),
-    // Entries of other stacks are left out afterwards.
+    // Read more entries for a stack-limited token, because other stacks are filtered out afterward.
     audit: async (filter, { caller }) =>
       audit.list(caller.access?.stacks ? { ...filter, limit: 5000 } : filter),
   }

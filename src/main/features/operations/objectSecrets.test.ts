@@ -1,5 +1,5 @@
-// Every way to give a secret a value, through the whole application, with an engine that accepts it, and one that refuses
-// it and repeats what it was told: the value is in no answer, no operation, no audit entry, no log line and no file.
+// Tests every way to set a secret's value, with an engine that accepts it and one that echoes it in an error.
+// The value must not appear in any response, operation, audit entry, log line or file.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { sealed } from '../../../testing/appFixture.ts'
@@ -57,7 +57,7 @@ const every: readonly ActionInput[] = [
   { kind: 'config.rotate', config: 'site', data: base64 },
 ]
 
-it('no value leaves with any action, accepted or refused, and none is written down', async () => {
+it('no action leaks or stores a value, whether it is accepted or rejected', async () => {
   for (const input of every) {
     accepts()
     await watched.tell(input)
@@ -73,11 +73,11 @@ it('no value leaves with any action, accepted or refused, and none is written do
   expectNone(JSON.stringify(audit), forms)
   expectNone(watched.logged.join('\n'), forms)
   expectNone(watched.lying(), forms)
-  // The engine did get it whole.
+  // Docker did receive the full value.
   expect(JSON.stringify(watched.fake.postsTo('/secrets/create'))).toContain(base64.text)
 })
 
-it('a generated value is nowhere but in the engine', async () => {
+it('a generated value is sent only to Docker', async () => {
   await watched.tell({ kind: 'secret.create', name: 'made', data: { from: 'generated', length: 40 } })
   const body = JSON.stringify(watched.fake.postsTo('/secrets/create').at(-1)?.body)
   const made = Buffer.from(/"Data":"([^"]+)"/.exec(body)?.[1] ?? '', 'base64').toString()
@@ -86,7 +86,7 @@ it('a generated value is nowhere but in the engine', async () => {
     expect(place).not.toContain(made)
 })
 
-it('a registry’s password lies sealed in the data folder and is nowhere else, also where it was refused', async () => {
+it('a registry password is stored only encrypted, and does not leak after a failed login', async () => {
   const login = { connectionId, server: 'registry.example.com', username: 'ana', password }
   watched.fake.intercept = (request) =>
     request.path === '/auth'

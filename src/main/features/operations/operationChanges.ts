@@ -1,4 +1,4 @@
-// The stream of operations: all of them first, then those that changed, many changes as one item for a slow reader.
+// Streams the full operation list, then the changes. Changes are merged for a slow consumer.
 import type { CoalescedSource } from '../../../shared/contract/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { changesOf } from '../../core/jobs/changesOf.ts'
@@ -44,7 +44,7 @@ async function* read(list: OperationList, signal: AbortSignal): AsyncGenerator<O
   }
 }
 
-/** Two waiting items as one: the newer state of each operation. */
+/** Merges two queued items, keeping the newer state of each operation. */
 export function merge(older: OperationChange, newer: OperationChange): OperationChange {
   if (newer.reset) return newer
   const gone = new Set(newer.removed)

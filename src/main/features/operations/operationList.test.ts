@@ -1,10 +1,9 @@
-// What waits for a decision goes with the thing that it is about.
 import { expect, it } from 'vitest'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { OperationList } from './operationList.ts'
 
-it('a removed stack settles what failed on it and its services, and nothing else', () => {
+it('removing a stack makes only the failed operations on it and its services obsolete', () => {
   const list = new OperationList()
   const add = (id: string, more: Partial<Operation>): void =>
     void list.add(sampleOperation({ id, connectionId: 'c', state: 'failed', ...more }), () => {})

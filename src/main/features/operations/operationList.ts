@@ -1,4 +1,4 @@
-// The operations of this run of the program: those under way and the latest that ended, and who watches them.
+// The in-memory list of running and recently finished operations.
 import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -19,7 +19,7 @@ export class OperationList implements Listed {
   readonly #entries = new Map<string, Entry>()
   readonly #listeners = new Set<(id: string) => void>()
 
-  /** @param onEnd told once, when it has ended @returns aborts when nobody follows it any more */
+  /** @param onEnd called once, when it finishes @returns a signal that aborts when the operation is detached */
   add(operation: Operation, onEnd: (ended: Operation) => void): AbortSignal {
     const following = new AbortController()
     this.#entries.set(operation.id, { operation, following, onEnd })
@@ -36,18 +36,18 @@ export class OperationList implements Listed {
     return this.#entries.get(id)?.operation
   }
 
-  /** Errors: `engine.notFound` where this run of the program knows no such operation. */
+  /** Errors: `engine.notFound`. */
   get(id: string): Operation {
     const operation = this.find(id)
     if (operation === undefined) {
-      throw new AppError('engine.notFound', 'This operation is not known here (any more).', {
-        hint: 'Operations are kept until Swarmdeck ends; the audit log holds the earlier ones.',
+      throw new AppError('engine.notFound', 'The operation does not exist or is no longer available.', {
+        hint: 'Operations are kept until Swarmdeck quits. Earlier operations are in the audit log.',
       })
     }
     return operation
   }
 
-  /** Ended ones that waited for a decision about what this one has removed. */
+  /** If this operation removed an object, returns the ids of the finished operations on that object. */
   settledBy({ id, connectionId, action, target, state }: Operation): string[] {
     if (state !== 'converged' || !action.kind.endsWith('.remove')) return []
     const isGone = ({ kind, name }: Operation['target']): boolean =>
@@ -66,7 +66,7 @@ export class OperationList implements Listed {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Takes a sighting in; an operation that has ended stays as it is. */
+  /** Applies a status update. Ignored if the operation has finished. */
   see(
     id: string,
     { state, progress, detail, log, steps, exitCode }: Sighting & Partial<Pick<StepSighting, 'steps'>>,
@@ -94,7 +94,7 @@ export class OperationList implements Listed {
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,
-      // The engine has taken it back already.
+      // Docker has already rolled the change back.
       undo: state === 'rolledBack' ? null : before.undo,
       log: [...before.log, ...log.map((text) => ({ at, text }))].slice(-keptLogLines),
     }
@@ -103,23 +103,23 @@ export class OperationList implements Listed {
   }
 
   /**
-   * Ends following. What the engine was told goes on there; steps that are done from here end after the one under way,
-   * and whoever does them says how it stands then. `atOnce`: nobody will, the program ends.
+   * Stops following. A change that Docker accepted continues in the cluster. A multi-step operation stops after
+   * its current step and then reports its state. `atOnce` marks it as stopped immediately, for shutdown.
    */
   detach(id: string, { atOnce = false, reason }: { atOnce?: boolean; reason?: unknown } = {}): Operation {
     const { progress, ending, state } = this.get(id)
     this.#entries.get(id)?.following.abort(reason)
     if (ending === 'stop') {
-      const detail = atOnce ? 'Swarmdeck was closed in the middle of it' : 'Stopping after the present step'
+      const detail = atOnce ? 'Interrupted because Swarmdeck quit' : 'Stopping after the current step'
       this.see(id, { state: atOnce ? 'stopped' : state, progress, detail, log: [detail] })
       return this.get(id)
     }
-    const detail = 'No longer followed from here; it goes on in the cluster'
+    const detail = 'No longer followed; the change continues in the cluster'
     this.see(id, { state: 'detached', progress, detail, log: ['No longer followed'] })
     return this.get(id)
   }
 
-  /** Drops ended operations; those still running stay. */
+  /** Running operations are not removed. */
   clear(ids: readonly string[]): void {
     for (const id of ids) {
       if (this.find(id)?.state === 'running' || !this.#entries.delete(id)) continue

@@ -1,4 +1,4 @@
-// Runs actions: the engine accepts or refuses, then each is followed to its end in the cluster and written down.
+// Sends actions to Docker, follows them until they finish, and records them in the audit log.
 import { setTimeout as pause } from 'node:timers/promises'
 import {
   commandLine,
@@ -38,9 +38,8 @@ interface Parts {
   readonly clusters: Clusters
   readonly audit: AuditLog
   readonly log: Log
-  /** What actions may use besides the engine, for one connection. */
   readonly tools: (connection: ActionTools['connection'], caller: Caller) => ActionTools
-  /** Where operations of several steps stand while they are taken, for the next program should this one be killed. */
+  /** The crash journal for multi-step operations. */
   readonly unfinished: Pick<UnfinishedBook, 'note' | 'forget'>
   readonly work: WorkTracker
   readonly actions: Pick<ActionRegistry, 'engineFor'>
@@ -48,12 +47,11 @@ interface Parts {
 }
 
 /**
- * The engine has this long to accept or refuse; a registry may have to be asked first. And a leader that has just let another
- * manager in may decide nothing for a minute, gives its lead away then, and takes the change after all (seen with Engine 20.10
- * on a busy machine). Milliseconds.
+ * How long Docker has to accept or reject an action. It may need to contact a registry. Also, after admitting a
+ * manager, the leader can stall for a minute, step down and still apply the change (Engine 20.10 on a busy host).
  */
 const acceptMs = 100_000
-/** Between the engine's change and its answer; milliseconds. */
+/** The delay allowed between Docker applying a change and responding to the request. */
 const answerMs = 500
 /** At shutdown, a request that was already sent gets this long, so that its outcome is known. */
 const SHUTDOWN_ACCEPT_TIMEOUT_MS = 10_000
@@ -65,7 +63,6 @@ interface ActiveOperation extends Cleanup {
   readonly user: string
 }
 
-/** Owns every operation and whoever follows it. */
 export class Operations {
   readonly #parts: Parts
   readonly #list = new OperationList()
@@ -85,8 +82,8 @@ export class Operations {
   }
 
   /**
-   * Sends an action; resolves when the engine has accepted it and follows it from then on. What it refuses is thrown
-   * and written to the audit log as `refused`. Errors: `connection.readOnly`, `connection.notConnected`, the verb's own.
+   * Resolves once Docker has accepted the action, and follows it in the background. A rejection is thrown and
+   * audited as `refused`. Errors: `connection.readOnly`, `connection.notConnected`, and those of the action.
    */
   async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
     const { clusters, work } = this.#parts
@@ -119,14 +116,14 @@ export class Operations {
         detail,
       })
     }
-    // A change that was sent is not called back because a page was closed: only time and the program's end stop it.
+    // Closing a page must not cancel a change that was sent. Only the timeout or shutdown does.
     const signal = AbortSignal.any([this.#stopAccepting.signal, AbortSignal.timeout(acceptMs)])
     const scaled = new ScaledServices()
     let accepted: Accepted
     try {
       // A move changes the always-on host, not the cluster.
       if (readOnly && action.kind !== 'alwaysOn.move')
-        throw new AppError('connection.readOnly', `${name} is read-only: nothing is changed there.`)
+        throw new AppError('connection.readOnly', `${name} is read-only, so it cannot be changed.`)
       const connecting = AbortSignal.any([signal, work.signal])
       const engine = await this.#parts.actions.engineFor(action, () =>
         clusters.engine(connectionId, connecting),
@@ -183,7 +180,6 @@ export class Operations {
     return this.get(operation.id)
   }
 
-  /** Errors: `engine.notFound` where this run of the program knows no such operation. */
   find(id: string): Operation | undefined {
     return this.#list.find(id)
   }
@@ -192,7 +188,7 @@ export class Operations {
     return this.#list.get(id)
   }
 
-  /** Whether one on a service of this name is under way. */
+  /** Whether an operation is running on the service with this name. */
   isChanging(connectionId: string, service: string): boolean {
     return this.#list
       .all()
@@ -202,19 +198,19 @@ export class Operations {
       )
   }
 
-  /** Stops following; what the engine was told goes on there. An ended operation stays as it is. */
+  /** Stops following. A change that Docker accepted continues in the cluster. */
   detach(id: string): Operation {
     return this.#list.detach(id)
   }
 
-  /** Detaches all of one connection that is about to go. */
+  /** Call before a connection is removed. */
   detachAll(connectionId: string): void {
     for (const operation of this.#list.all()) {
       if (operation.connectionId === connectionId) this.detach(operation.id)
     }
   }
 
-  /** Drops ended operations; those still running stay. */
+  /** Running operations are not removed. */
   clear(ids: readonly string[]): void {
     for (const id of ids) {
       if (this.#list.find(id)?.state !== 'running') this.#write(() => this.#parts.unfinished.forget(id))
@@ -222,7 +218,7 @@ export class Operations {
     this.#list.clear(ids)
   }
 
-  /** Takes one in that ended in an earlier run of the program. */
+  /** Adds an operation from an earlier Swarmdeck run. */
   list(ended: Operation): void {
     this.#list.add(ended, () => {})
   }
@@ -291,7 +287,7 @@ export class Operations {
         if (signal.aborted) return
         const next = sighting.state === 'superseded' ? await this.#nextOn(id) : null
         const detail =
-          next === null ? sighting.detail : `Replaced by the next change from here: ${next.title}`
+          next === null ? sighting.detail : `Superseded by a later change in Swarmdeck: ${next.title}`
         const seen = next === null ? sighting : { ...sighting, detail, log: [detail] }
         if (seen.state === 'converged') await this.#verify(connectionId, accepted, signal)
         this.#see(id, connectionId, seen)
@@ -300,7 +296,9 @@ export class Operations {
     } catch (error) {
       if (signal.aborted) return
       const said =
-        error instanceof AppError ? error : new AppError('internal', 'Following failed.', { cause: error })
+        error instanceof AppError
+          ? error
+          : new AppError('internal', 'The operation could not be followed.', { cause: error })
       log('warn', 'An operation could not be followed', {
         operationId: id,
         code: said.code,
@@ -336,7 +334,7 @@ export class Operations {
       }
       const { state, progress } = this.#list.get(id)
       if (state === 'running') {
-        const detail = signal.aborted ? 'Stopped; what had not begun was left out' : 'All steps are done'
+        const detail = signal.aborted ? 'Stopped; the remaining steps were skipped' : 'All steps are done'
         this.#list.see(id, {
           state: signal.aborted ? 'stopped' : 'converged',
           progress,
@@ -372,10 +370,10 @@ export class Operations {
     await verify?.(tools, signal)
   }
 
-  /** Once a deploy has converged, its last line says where its ports answer. */
+  /** When a deploy converges, appends the URLs of its published ports to the log. */
   #see(id: string, connectionId: string, sighting: Sighting | StepSighting): void {
     const { clusters } = this.#parts
-    // Nobody is at the made-up addresses of a demo.
+    // Demo nodes have fictitious addresses.
     const open =
       sighting.state === 'converged' && !clusters.connection(connectionId).demo
         ? publishedAt(this.get(id), clusters.get(connectionId).feed.state)
@@ -383,9 +381,9 @@ export class Operations {
     this.#list.see(id, open === null ? sighting : { ...sighting, log: [...sighting.log, open] })
   }
 
-  /** A later operation on the same service, or on its stack: then it was nobody else who changed it. */
+  /** Finds a later operation on the same service or its stack, which means that the change was not external. */
   async #nextOn(id: string): Promise<Operation | null> {
-    // The engine may tell of a change before it has answered whoever asked for it here.
+    // A poll can see a change before Docker has responded to the request that made it.
     await pause(answerMs)
     const { connectionId, target } = this.#list.get(id)
     const all = this.#list.all()
@@ -395,7 +393,7 @@ export class Operations {
     return later.find((each) => each.connectionId === connectionId && isSame(each)) ?? null
   }
 
-  /** Whoever acts on it again has decided what becomes of what an earlier program left in the middle. */
+  /** A new action on the same target replaces any interrupted operation on it. */
   #dropCutOff({ connectionId, target }: Operation): void {
     const left = this.#list
       .all()
@@ -417,8 +415,8 @@ export class Operations {
         { cause: error },
       )
     if (signal.aborted) {
-      return new AppError('timeout', `The engine did not accept the change within ${acceptMs / 1000} s.`, {
-        hint: 'It may have been accepted all the same: look at the present state before trying again.',
+      return new AppError('timeout', `Docker did not accept the change within ${acceptMs / 1000} s.`, {
+        hint: 'It may still have been applied. Check the current state before you try again.',
         cause: error,
       })
     }
@@ -427,23 +425,23 @@ export class Operations {
     return new AppError('internal', 'The action failed unexpectedly.', { cause: error })
   }
 
-  /** Lets the live picture read what changed now instead of at its next turn. */
+  /** Makes the feed pick up the change now instead of at its next poll. */
   #refresh(connectionId: string, { target }: Accepted): void {
     try {
       const { feed } = this.#parts.clusters.get(connectionId)
       if (target.kind === 'cluster') feed.reread()
       else feed.refresh(target.kind === 'service' ? (target.id ?? undefined) : undefined)
     } catch {
-      // The connection was removed meanwhile: nobody looks at it.
+      // The connection has been removed, so there is nothing to refresh.
     }
   }
 
-  /** What the engine has accepted is followed even where it cannot be written down. */
+  /** A failed write must not stop Swarmdeck from following a change that Docker has accepted. */
   #write<T>(write: () => T): T | null {
     try {
       return write()
     } catch (error) {
-      this.#parts.log('error', 'An operation could not be written down', { error: String(error) })
+      this.#parts.log('error', 'An operation could not be saved', { error: String(error) })
       return null
     }
   }

@@ -1,4 +1,4 @@
-// Removes the pins that no operation waits for any more, after a crash, a cancel or a failed start, once their services run.
+// Removes pins left over from a crash, a cancellation or a failed start, once their services are running.
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { checkPin, removePin, removePinCommand, type PinStore } from '../storage/index.ts'

@@ -17,7 +17,7 @@ const deploy = {
   target: { kind: 'stack', id: null, name: 'shop' },
 } as const
 
-it('names every port of a stack with its node, and none that has no routing mesh', () => {
+it('lists every port of a stack, and avoids nodes without the routing mesh', () => {
   const state = sampleState({ nodes, services })
   expect(publishedAt(deploy, state)).toBe(
     'Open http://10.0.0.1:8080 (shop_web, node1) and http://10.0.0.1:8081 (shop_api, node1)',
@@ -26,7 +26,7 @@ it('names every port of a stack with its node, and none that has no routing mesh
   expect(publishedAt(deploy, lacking)).toContain('http://10.0.0.2:8080')
 })
 
-it('says nothing of a service without ports, nor after anything but a deploy', () => {
+it('returns null for a service without ports, and for actions other than deploys', () => {
   const state = sampleState({ nodes, services })
   const target = { kind: 'service', id: 's3', name: 'db' } as const
   expect(

@@ -1,4 +1,4 @@
-// The last line of a finished deploy: where its published ports answer.
+// The last log line of a finished deploy: the URLs of its published ports.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { portAddress } from '../../../shared/network/portAddress.ts'
@@ -15,7 +15,7 @@ const deploys: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
 ])
 const most = 6
 
-/** As in `Open http://10.20.0.12:8080 (node2)`; null where there is nothing to open. Pure. */
+/** As in `Open http://10.20.0.12:8080 (node2)`; null if there is nothing to open. */
 export function publishedAt(
   { action, target }: Pick<Operation, 'action' | 'target'>,
   state: ClusterState,

@@ -1,6 +1,5 @@
-// Puts back the replicas that an action of a killed program had changed for its own time, once their cluster is seen again:
-// a drain's second tasks go, what a migration had stopped runs again. As an operation like any other, in the list and in the
-// audit log.
+// After a crash, restores replica counts that an action had changed temporarily: removes a drain's extra
+// replicas and restarts services that a migration stopped. Each restore is a normal, audited operation.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
@@ -17,8 +16,9 @@ export interface PutBackParts {
 }
 
 /**
- * Watches until all is taken back. What others changed meanwhile stays as they left it; what the cluster refuses is tried
- * again at the next start. @returns how to stop
+ * Restores each service once its cluster state is known. Skips services that someone else has scaled since.
+ * Failures are retried at the next start.
+ * @returns a function that stops watching
  */
 export function putBackSecondTasks({ book, clusters, operations, log, caller }: PutBackParts): () => void {
   let left: readonly LeftTask[] = book.left()
@@ -34,7 +34,7 @@ export function putBackSecondTasks({ book, clusters, operations, log, caller }: 
   look()
   return stop
 
-  /** Null where it is not seen (yet), or is no replicated service any more. */
+  /** Null if the service is unknown so far, or is no longer replicated. */
   function replicasOf(connectionId: string, serviceId: string): number | null {
     const mode = clusters.picture(connectionId)?.services.get(serviceId)?.mode
     return mode?.kind === 'replicated' ? mode.replicas : null
@@ -44,7 +44,7 @@ export function putBackSecondTasks({ book, clusters, operations, log, caller }: 
     const { connectionId, id, name, from, to } = task
     try {
       if (replicasOf(connectionId, id) === to) {
-        log('info', 'Putting back the replicas that a cut-off operation had changed', {
+        log('info', 'Restoring the replica count that an interrupted operation changed', {
           connectionId,
           service: name,
         })
@@ -56,7 +56,7 @@ export function putBackSecondTasks({ book, clusters, operations, log, caller }: 
       }
       book.forget(connectionId, id)
     } catch (error) {
-      log('warn', 'The replicas that a cut-off operation had changed stay', {
+      log('warn', 'Could not restore the replica count that an interrupted operation changed', {
         connectionId,
         service: name,
         error: String(error),

@@ -1,4 +1,4 @@
-// What a multi-step operation has changed temporarily, so that shutdown can verify the cleanup and name what is left.
+// Tracks a multi-step operation's temporary changes, so that shutdown can verify the cleanup and report leftovers.
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'

@@ -15,7 +15,7 @@ export interface ActionRegistry<Tools = ActionTools> {
 
 const UNUSED_ENGINE: Engine = {
   get docker(): never {
-    throw new AppError('internal', 'This action opens its own links.')
+    throw new AppError('internal', 'This action opens its own connections.')
   },
   apiVersion: '',
   engineVersion: '',

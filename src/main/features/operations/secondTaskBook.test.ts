@@ -32,11 +32,11 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** As another run of the program sees it, where the first one's process is gone or not. */
+/** The store as a later process sees it. `isAlive`: whether the earlier process is still running. */
 const next = (lives = false) => secondTaskBook(store.database, () => lives)
 
-describe('second tasks', () => {
-  it('are left only by programs that are gone', () => {
+describe('temporary replica counts', () => {
+  it('count as abandoned only if their process has exited', () => {
     const book = next()
     book.note('c1', web)
     expect(book.left()).toEqual([])
@@ -48,7 +48,7 @@ describe('second tasks', () => {
     expect(next(true).left()).toHaveLength(1)
   })
 
-  it('are forgotten once they are taken back, and with their connection', () => {
+  it('are deleted once restored, and with their connection', () => {
     const book = next()
     book.note('c1', web)
     book.note('c1', { ...web, id: 's2' })
@@ -59,8 +59,8 @@ describe('second tasks', () => {
   })
 })
 
-describe('second tasks of a program that was killed', () => {
-  /** The program that starts next, on a cluster that is not seen yet. */
+describe('temporary replica counts of a killed process', () => {
+  /** Simulates the next Swarmdeck start, before the cluster state is known. */
   function started(run: PutBackParts['operations']['run']) {
     let picture: ClusterState | null = null
     const listeners = new Set<() => void>()
@@ -99,7 +99,7 @@ describe('second tasks of a program that was killed', () => {
     next().note('c1', web)
   })
 
-  it('are taken back as soon as their cluster is seen, and only once', async () => {
+  it('are restored once, as soon as the cluster state is known', async () => {
     const program = started(running)
     expect(ran).toEqual([])
     await program.see(2)
@@ -109,21 +109,21 @@ describe('second tasks of a program that was killed', () => {
     expect(program.watched()).toBe(0)
   })
 
-  it('are put back the same way where it had stopped the service for a copy', async () => {
+  it('are also restored for a service that was stopped', async () => {
     next().note('c1', { ...web, from: 3, to: 0 })
     await started(running).see(0)
     const action = { kind: 'service.scale', service: 's1', replicas: 3, from: 0 }
     expect(ran).toEqual([['c1', action, { via: 'desktop', user: 'ana' }]])
   })
 
-  it('are tried again at the next start where the cluster refuses, and forgotten where others changed them', async () => {
+  it('are retried at the next start after a failure, but dropped after a conflict', async () => {
     await started(() => Promise.reject(new AppError('swarm.noQuorum', 'No leader.'))).see(2)
     expect(next().left()).toHaveLength(1)
     await started(() => Promise.reject(new AppError('engine.conflict', 'Changed.'))).see(2)
     expect(next().left()).toEqual([])
   })
 
-  it('that others have changed meanwhile, or that were never added, stay as they are', async () => {
+  it('are not restored if the service has a different count by now', async () => {
     await started(running).see(5)
     expect(ran).toEqual([])
     expect(next().left()).toEqual([])

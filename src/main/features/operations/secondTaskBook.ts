@@ -1,5 +1,5 @@
-// The table `second_tasks`: replicas that an action has changed for its own time. A drain adds a second task, the migration of
-// a volume stops what writes to it. A program that is killed in the middle leaves them there for the next one.
+// The `second_tasks` table journals temporary replica counts, so that they can be restored after a crash.
+// For example, a drain adds a second replica, and a volume migration stops the services that write to it.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { inStore } from '../../core/store/database.ts'
@@ -8,7 +8,7 @@ import { isGone, thisProgram } from '../../core/store/program.ts'
 export interface AddedTask {
   readonly id: string
   readonly name: string
-  /** Replicas as they were, and as they are for that time. */
+  /** The original and the temporary replica count. */
   readonly from: number
   readonly to: number
 }
@@ -17,11 +17,11 @@ export interface LeftTask extends AddedTask {
   readonly connectionId: string
 }
 
-/** Every function throws `store.failed` where SQLite does. */
+/** Every function throws `store.failed` if SQLite fails. */
 export interface SecondTaskBook {
   note(connectionId: string, task: AddedTask): void
   forget(connectionId: string, serviceId: string): void
-  /** What programs have left that are gone. */
+  /** Entries whose process has exited. */
   left(): LeftTask[]
 }
 
@@ -35,24 +35,23 @@ const row = z.object({
   at: z.string(),
 })
 
-/** @param lives whether a process of that number runs */
 export function secondTaskBook(database: DatabaseSync, lives?: (pid: number) => boolean): SecondTaskBook {
   const own = thisProgram()
   return {
     note: (connectionId, { id, name, from, to }) =>
-      inStore('note a second task', () => {
+      inStore('save a temporary replica count', () => {
         database
           .prepare('INSERT OR REPLACE INTO second_tasks VALUES (?, ?, ?, ?, ?, ?, ?)')
           .run(connectionId, id, name, from, to, own, new Date().toISOString())
       }),
     forget: (connectionId, serviceId) =>
-      inStore('forget a second task', () => {
+      inStore('delete a temporary replica count', () => {
         database
           .prepare('DELETE FROM second_tasks WHERE connection_id = ? AND service_id = ?')
           .run(connectionId, serviceId)
       }),
     left: () =>
-      inStore('read the second tasks', () =>
+      inStore('read the temporary replica counts', () =>
         database
           .prepare('SELECT * FROM second_tasks ORDER BY at')
           .all()

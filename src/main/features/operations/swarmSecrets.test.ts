@@ -1,5 +1,5 @@
-// Every action on the swarm through the whole application, with an engine that repeats whatever it is told: nothing that
-// leaves, and nothing that is written, holds a join token or an unlock key.
+// Runs every swarm action against an engine that echoes its input. No output or file may contain a join token
+// or an unlock key.
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
@@ -29,7 +29,7 @@ function stands(scene: FakeSwarmOptions): void {
   Object.assign(watched.fake, { state: 'active', manager: true, intercept: answer, ...scene })
 }
 
-/** An engine that refuses every change and repeats what it was given, and the secrets it has. */
+/** Makes the engine reject every change with an error that contains the request and all secrets. */
 function echoes(scene: FakeSwarmOptions): void {
   stands({
     ...scene,
@@ -70,14 +70,14 @@ function expectNoSecret(text: string): void {
   for (const part of parts) expect(text).not.toContain(part)
 }
 
-it('no join token and no unlock key leaves with any action, accepted or refused', async () => {
+it('no action leaks a join token or an unlock key, whether it is accepted or rejected', async () => {
   for (const [scene, input] of every) {
     stands(scene)
     await watched.tell(input)
     echoes(scene)
     await watched.tell(input)
   }
-  // What went on in the background has said its part.
+  // Background work has produced its output by now.
   watched.seen.push(await watched.app.handlers.swarm.details({ connectionId }, context).catch(String))
   const audit = await watched.app.handlers.actions.audit({ connectionId, limit: 500 }, context)
   const written = audit.map(({ what }) => what).filter((what) => what.startsWith('swarm.'))
@@ -87,11 +87,11 @@ it('no join token and no unlock key leaves with any action, accepted or refused'
   expectNoSecret(JSON.stringify(watched.seen))
   expectNoSecret(JSON.stringify(audit))
   expectNoSecret(watched.logged.join('\n'))
-  // The engine did get them whole.
+  // Docker did receive the full token.
   expect(JSON.stringify(watched.fake.postsTo('/swarm/join'))).toContain(tokens.Manager)
 })
 
-it('a kept key lies sealed in the data folder, and is forgotten when it opens nothing any more', async () => {
+it('a saved unlock key is stored encrypted, and deleted when autolock is turned off', async () => {
   stands({})
   await watched.tell({ kind: 'swarm.autolock', on: true, keepKey: true })
   expectNoSecret(watched.lying())
@@ -108,13 +108,13 @@ it('a kept key lies sealed in the data folder, and is forgotten when it opens no
   expect(await kept()).toBe(false)
 })
 
-it('a wrong form of a token or a key is refused without repeating it', () => {
+it('a malformed token or key is rejected without being echoed', () => {
   for (const input of [
     { kind: 'swarm.join', remoteAddrs: ['a'], joinToken: `x${tokens.Worker}` },
     { kind: 'swarm.unlock', key: `x${unlockKey}` },
   ]) {
     const parsed = action.safeParse(input)
-    if (parsed.success) throw new Error('it was taken')
+    if (parsed.success) throw new Error('The input was accepted.')
     const said = AppError.fromZod(parsed.error)
     expectNoSecret(JSON.stringify(said.toData()))
     expect(said.field).toMatch(/^(joinToken|key)$/)

@@ -1,5 +1,5 @@
-// The table `unfinished_operations`: what is done in several steps from here, as long as it is under way. A program that is
-// killed in the middle leaves its rows for the next one, which tells the user.
+// The `unfinished_operations` table journals multi-step operations while they run. After a crash, the next
+// start reports the remaining rows to the user.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { operation, withoutCommandOutput, type Operation } from '../../../shared/model/operation.ts'
@@ -8,15 +8,15 @@ import { isGone, thisProgram } from '../../core/store/program.ts'
 
 export interface Unfinished {
   readonly operation: Operation
-  /** The login that began it. */
+  /** The user who started it. */
   readonly who: string
   /** Sentences about changes that the next start does not revert. */
   readonly leftovers?: readonly string[]
 }
 
-/** Every function throws `store.failed` where SQLite does. */
+/** Every function throws `store.failed` if SQLite fails. */
 export interface UnfinishedBook {
-  /** Writes down how it stands, without its log: that may hold what a program printed. */
+  /** Saves the operation without its log, which may contain command output. */
   note(operation: Operation, who: string, leftovers?: readonly string[]): void
   /** Keeps an entry that still has recovery state. */
   forget(id: string): void
@@ -27,7 +27,7 @@ export interface UnfinishedBook {
   setRecovery(id: string, state: object | null): void
   /** `isForeign`: another running process owns the entry. */
   recoveries(): Array<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
-  /** What programs have left that are gone, oldest first. */
+  /** Entries whose process has exited, oldest first. */
   left(): Unfinished[]
 }
 
@@ -37,12 +37,11 @@ const recoveryRow = row
   .extend({ id: z.string(), connection_id: z.string(), recovery: z.string() })
 const storedOperation = operation.extend({ leftovers: z.array(z.string()).optional() })
 
-/** @param lives whether a process of that number runs */
 export function unfinishedBook(database: DatabaseSync, lives?: (pid: number) => boolean): UnfinishedBook {
   const own = thisProgram()
   return {
     note: (noted, who, leftovers) =>
-      inStore('note an operation', () => {
+      inStore('save an operation', () => {
         database
           .prepare(
             `INSERT INTO unfinished_operations (id, connection_id, who, program, at, document) VALUES (?, ?, ?, ?, ?, ?)
@@ -58,7 +57,7 @@ export function unfinishedBook(database: DatabaseSync, lives?: (pid: number) => 
           )
       }),
     forget: (id) =>
-      inStore('forget an operation', () => {
+      inStore('delete an operation', () => {
         database.prepare('DELETE FROM unfinished_operations WHERE id = ? AND recovery IS NULL').run(id)
       }),
     setRecovery: (id, state) =>
@@ -81,14 +80,14 @@ export function unfinishedBook(database: DatabaseSync, lives?: (pid: number) => 
           })),
       ),
     left: () =>
-      inStore('read the operations that were cut off', () =>
+      inStore('read the interrupted operations', () =>
         database
           .prepare('SELECT who, program, at, document FROM unfinished_operations ORDER BY at')
           .all()
           .map((each) => row.parse(each))
           .filter((each) => isGone(each, own, lives))
           .flatMap(({ who, document }) => {
-            // One that an older release wrote in another shape says nothing any more.
+            // Skip entries in the format of an older release.
             const read = storedOperation.safeParse(JSON.parse(document))
             if (!read.success) return []
             const { leftovers, ...stored } = read.data

@@ -1,4 +1,4 @@
-// A button that opens an action's dialog, disabled with the reason where nothing can be changed.
+// A button that opens an action's dialog. If the action is not possible, it is disabled and shows the reason.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -11,14 +11,13 @@ export interface ActionButtonProps {
   readonly icon?: ReactNode
   readonly children: ReactNode
   readonly color?: 'red'
-  /** Why this object does not allow it, besides the cluster's own reasons; null: it does. */
+  /** A reason specific to this object. Cluster-wide reasons are checked automatically. */
   readonly unfit?: string | null
   readonly size?: 'xs' | 'sm'
-  /** The one button of a view that stands out. */
+  /** Use for at most one button per view. */
   readonly isPrimary?: boolean
 }
 
-/** A bordered button, or a filled one. */
 export function ActionButton({
   action,
   icon,

@@ -1,4 +1,4 @@
-// What all dialogs of actions share: the preview in words, the run, and its refusal with what to do about it.
+// The form that all action dialogs share. It shows the preview, runs the action and shows any error.
 import { Button } from '@mantine/core'
 import { useQueries } from '@tanstack/react-query'
 import { useEffect, type ReactNode, useState, useEffectEvent, useMemo } from 'react'
@@ -24,29 +24,29 @@ import { withTypedName } from './withTypedName.ts'
 export interface ActionFormProps {
   readonly connectionId: string
   readonly actions: readonly [ActionInput, ...ActionInput[]]
-  /** The actions without their tokens and keys, where they hold any: a secret must not stay in the cache. */
+  /** The actions without tokens and keys. Used as the cache key, which must not contain secrets. */
   readonly keptAs?: readonly [ActionInput, ...ActionInput[]]
   readonly onTitle?: (title: string) => void
   readonly onClose: () => void
-  /** The engine has accepted; closes where left out. */
+  /** Called once Docker has accepted the actions. Default: `onClose`. */
   readonly onAccepted?: (operations: readonly Operation[]) => void
-  /** The button until main has named it. */
+  /** The button label until the preview supplies one. */
   readonly confirm: string
-  /** The title until main has said it; made of the actions where left out. */
+  /** The title until the preview supplies one. By default, it is derived from the actions. */
   readonly provisional?: string
-  /** False while a field is not right or says what is already so: nothing is asked, the button waits. */
+  /** False while a field is invalid or unchanged. There is no preview then, and the button is disabled. */
   readonly asked?: boolean | ((isLater: boolean) => boolean)
-  /** True while a tick is missing that the button needs; what would happen is shown all the same. */
+  /** True while a required checkbox is unchecked. The preview is still shown. */
   readonly held?: boolean
-  /** True while what is typed has not settled: the last answer stays in sight, the button waits. */
+  /** True while the input is being debounced. The last preview stays visible, and the button waits. */
   readonly settling?: boolean
-  /** Takes the newest state for granted: the user has seen that it changed. */
+  /** Called when the user has seen a conflict. Should adopt the latest state as the new baseline. */
   readonly onLookAgain?: () => void
-  /** A function is told what is known and what stands in the way. */
+  /** A function receives the current preview and error. */
   readonly children?: ReactNode | ((seen: SeenSoFar) => ReactNode)
-  /** Beneath what was refused: what goes on past it. */
+  /** Rendered below the error, to offer a way to proceed. */
   readonly afterRefusal?: (refusal: AppErrorData) => ReactNode
-  /** Whether `children` hold the field to focus; they do where left out. */
+  /** Whether `children` contain a field to focus. Default: true if there are children. */
   readonly hasField?: boolean
   /** The actions of a rule, if they differ from those that are previewed and run now. */
   readonly ruleActions?: readonly [ActionInput, ...ActionInput[]]
@@ -57,7 +57,7 @@ export interface ActionFormProps {
 export interface SeenSoFar {
   readonly preview: ActionPreview | null
   readonly refusal: AppErrorData | null
-  /** When it is to be done. */
+  /** When the action should run. */
   readonly kind: WhenTyped['kind']
 }
 
@@ -98,19 +98,19 @@ export function ActionForm(props: ActionFormProps) {
   const preview = asked ? answer : null
   const run = useRunActions(connectionId, onAccepted)
   const blocked = useDialogBlock(connectionId, actions)
-  // What asks for a name to be typed wants somebody there.
+  // An action that needs a typed confirmation cannot run unattended.
   const mayBeLater = mayRepeatAll && (preview?.typedName ?? null) === null
   const isLater = isEditing || (mayBeLater && kind !== 'now')
   const { onLater } = props
   useEffect(() => onLater?.(isLater), [onLater, isLater])
-  // How many there will be is not known yet.
+  // With autoscaling, the replica count is not known in advance.
   const isByLoad = isLater && kind === 'load'
   const title = isByLoad
     ? `Scale ${targetOf(actions[0])} by load`
     : ((isLater ? later.ruleName : null) ?? preview?.title ?? props.provisional ?? provisionalTitle(actions))
   useEffect(() => {
     onTitle?.(title)
-    // The title alone decides; a new callback with the same title changes nothing.
+    // Run only when the title changes, not for a new callback.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [title])
 
@@ -125,7 +125,7 @@ export function ActionForm(props: ActionFormProps) {
   const canLookAgain = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
   const content =
     typeof children === 'function' ? children({ preview, refusal, kind: isLater ? kind : 'now' }) : children
-  // A tick that agrees to what will happen comes after it.
+  // A consent checkbox goes below the consequences that it refers to.
   const isFieldsFirst = hasField && props.held === undefined
   return (
     <ConfirmForm
@@ -167,7 +167,7 @@ export function ActionForm(props: ActionFormProps) {
       errorAction={
         canLookAgain ? (
           <Button size="xs" variant="default" onClick={lookAgain}>
-            Look again
+            Check again
           </Button>
         ) : undefined
       }
@@ -191,9 +191,7 @@ export function ActionForm(props: ActionFormProps) {
       {preview?.stackFile && (
         <StackFileChoice file={preview.stackFile} isWanted={changesFile} onChange={setChangesFile} />
       )}
-      {preview === null && error === null && asked && (
-        <LoadingRows label="Computing what would happen" rows={2} />
-      )}
+      {preview === null && error === null && asked && <LoadingRows label="Loading preview" rows={2} />}
     </ConfirmForm>
   )
 }
@@ -206,7 +204,7 @@ const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
   'volume.mount',
 ])
 
-/** Asks for the change in the file of the service's stack, too, where an action can. */
+/** Sets `stackFile` on the actions that can also update the service's stack file. */
 const withStackFile = (
   [first, ...rest]: readonly [ActionInput, ...ActionInput[]],
   stackFile: boolean,
@@ -219,7 +217,7 @@ const withStackFile = (
 export interface RunActions {
   readonly busy: boolean
   readonly error: AppErrorData | null
-  /** As in `media_ftp was refused; 2 of 3 are under way.` Undefined for one action: its error says all. */
+  /** As in `media_ftp was rejected; 2 of 3 are in progress.` Undefined for a single action. */
   readonly errorTitle: string | undefined
   readonly run: (actions: readonly ActionInput[]) => void
   readonly reset: () => void
@@ -227,14 +225,14 @@ export interface RunActions {
 
 interface RunState {
   readonly busy: boolean
-  /** Of the first ones, which are not run again. */
+  /** The operations of the actions accepted so far. A retry skips those actions. */
   readonly accepted: readonly Operation[]
   readonly error: AppErrorData | null
   readonly errorTitle: string | undefined
 }
 const idle: RunState = { busy: false, accepted: [], error: null, errorTitle: undefined }
 
-/** @param onDone called once the engine has accepted all of them; the operations go on in the tray */
+/** @param onDone called once Docker has accepted all actions. The operations continue in the tray. */
 export function useRunActions(
   connectionId: string,
   onDone: (operations: readonly Operation[]) => void,
@@ -251,7 +249,7 @@ export function useRunActions(
       } catch (error) {
         const title =
           actions.length > 1
-            ? `${targetOf(action)} was refused; ${index} of ${actions.length} are under way.`
+            ? `${targetOf(action)} was rejected; ${index} of ${actions.length} are in progress.`
             : undefined
         setState({ busy: false, accepted, error: errorData(error), errorTitle: title })
         return
@@ -273,22 +271,22 @@ export function useRunActions(
 }
 
 export interface Preview {
-  /** The last known one, so that nothing flickers while a value is typed; null until there is one. */
+  /** The last loaded preview, kept to avoid flicker while typing. Null before the first. */
   readonly preview: ActionPreview | null
-  /** Whether it is that of the present actions. */
+  /** Whether the preview belongs to the current actions. */
   readonly isCurrent: boolean
   readonly error: AppErrorData | null
   readonly retry: () => void
 }
 
 const everyMs = 5_000
-/** A cluster that changes all the time is asked about once in this time. */
+/** Throttles refetches for a cluster that changes constantly. */
 const atMostEveryMs = 1_500
 
 /**
- * The preview of one action or several as one.
- * @param enabled false while a field holds something that cannot be asked for
- * @param keptAs the same actions without their tokens and keys: what the cache knows the answers by
+ * Loads the previews of the actions and merges them into one.
+ * @param enabled false while a field is invalid
+ * @param keptAs the same actions without tokens and keys, used as the cache key
  */
 export function usePreview(
   connectionId: string,
@@ -315,7 +313,7 @@ export function usePreview(
   const previews = results.flatMap((result) => result.data ?? [])
   const failed = results.find((result) => result.error !== null)
   const signature = previews.map((each) => each.asOf).join()
-  // The answers are told apart by their time, so that the merged one keeps its identity between renders.
+  // Depend on the previews' timestamps, so that the merged preview keeps its identity between renders.
   // oxlint-disable-next-line react/exhaustive-deps
   const merged = useMemo(() => mergePreviews(actions, previews), [actions, signature, previews.length])
   const [last, setLast] = useState<ActionPreview | null>(null)
@@ -328,7 +326,7 @@ export function usePreview(
   }
 }
 
-/** Calls `onChange` after the cluster's objects changed: never while the last call is under way, nor right after it. */
+/** Calls `onChange` when the cluster's objects change. Calls are throttled and never overlap. */
 function useEachChange(store: ClusterStore | null, enabled: boolean, onChange: () => Promise<void>): void {
   const tell = useEffectEvent(onChange)
   useEffect(() => {

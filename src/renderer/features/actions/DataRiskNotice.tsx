@@ -19,12 +19,12 @@ export interface DataConsent {
   readonly apply: (action: ActionInput) => ActionInput
 }
 
-/** @param refusal of the last attempt, which may name risks that the preview could not know */
+/** @param refusal the error of the last attempt, which may name risks that the preview could not know */
 export function useDataConsent(
   previewed: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // A refusal is not refreshed like a preview, so the risks that a pin has resolved are dropped from it.
+  // An error is not refreshed like a preview, so the risks that a pin has resolved are dropped from it.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const refused = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),
@@ -44,7 +44,7 @@ export function useDataConsent(
   }
 }
 
-/** The notice already shows a `data.atRisk` refusal. */
+/** The notice already shows a `data.atRisk` error. */
 export const unlessDataRisk = (error: AppErrorData | null): AppErrorData | null =>
   error?.code === 'data.atRisk' ? null : error
 

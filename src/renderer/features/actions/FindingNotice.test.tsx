@@ -1,11 +1,10 @@
-// What the cluster's health says of the object of a page.
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { health, reason } from '../../../testing/renderer/apiFixtures.ts'
 import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { FindingNotice } from './FindingNotice.tsx'
 
-it('is told with its cause and remedy, that of the whole cluster too, and none of others', async () => {
+it('shows a matching finding with its cause and remedy, and no findings about other objects', async () => {
   const mesh = reason({
     kind: 'meshMissing',
     text: 'published ports of web do not answer on node2',

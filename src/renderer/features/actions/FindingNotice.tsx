@@ -1,4 +1,4 @@
-// What the cluster's health says of the object of a page, with its remedy.
+// Shows a health finding about the page's object, with its remedy.
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
@@ -8,7 +8,7 @@ import { capital } from '../../../shared/text/words.ts'
 
 export interface FindingNoticeProps {
   readonly kind: HealthReason['kind']
-  /** Of the node or service; null for what is said of the whole cluster. */
+  /** A node id or service id. Null for a cluster-wide finding. */
   readonly id: string | null
 }
 

@@ -1,4 +1,4 @@
-// Another image for a service, or newer ones for several: refused at the field where it is no reference, with what the update will do beneath.
+// Changes the image of one service, or updates the images of several, with a preview of the update.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
@@ -35,7 +35,7 @@ function withDefaults(action: ChangeImage): ChangeImage {
 
 export interface ImageDialogProps {
   readonly connectionId: string
-  /** Of several, each keeps its image: only its tag is looked up again, or goes up. */
+  /** With several services, each keeps its image. Only the tag is resolved again or upgraded. */
   readonly actions: Actions
   readonly onTitle: (title: string) => void
   readonly onClose: () => void

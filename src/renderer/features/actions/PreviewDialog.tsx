@@ -1,4 +1,4 @@
-// The question before an action that needs no further value: restart, roll back, remove, drain, labels.
+// Confirms an action that needs no further input, such as restart, remove or drain.
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from './ActionForm.tsx'

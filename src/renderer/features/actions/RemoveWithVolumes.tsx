@@ -1,4 +1,4 @@
-// Remove a stack or an app: its consequences, and which of its volumes go too. Volumes are offered as their nodes tell of them.
+// Removes a stack or an app, and optionally its volumes. Volumes appear as their nodes respond.
 import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
@@ -36,7 +36,7 @@ export function RemoveWithVolumes({ action: asked, ...common }: RemoveWithVolume
     ?.get()
     .services.find(({ name }) => name === nameOf(asked))
   const isPreview = asked.kind === 'app.remove' && markIn(service?.labels ?? {}) !== null
-  // Those that were made for a preview go in any case.
+  // A preview environment's own volumes are always removed.
   const offered = useMemo(
     () => volumesOf(reading, asked).filter(({ name }) => !isPreview || !isOwnVolume(nameOf(asked), name)),
     [reading, asked, isPreview],
@@ -70,11 +70,12 @@ export function RemoveWithVolumes({ action: asked, ...common }: RemoveWithVolume
         </fieldset>
       )}
       {reading !== null && !reading.ended && (
-        <p className={typography.note}>Reading the volumes of the nodes.</p>
+        <p className={typography.note}>Loading volumes from the nodes.</p>
       )}
       {unread.length > 0 && (
         <p className={typography.note}>
-          Volumes on {formatList(unread.map((node) => node.hostname))} stay: they could not be read.
+          Volumes on {formatList(unread.map((node) => node.hostname))} could not be listed and will not be
+          removed.
         </p>
       )}
     </ActionForm>
@@ -83,7 +84,7 @@ export function RemoveWithVolumes({ action: asked, ...common }: RemoveWithVolume
 
 const nameOf = (action: Remove): string => (action.kind === 'app.remove' ? action.app : action.stack)
 
-/** Of an app: those that no other service mounts. */
+/** For an app, only volumes that no other service mounts. */
 function isOwn({ stack, services }: Volume, action: Remove): boolean {
   if (action.kind === 'stack.remove') return stack === action.stack
   const { app } = action
@@ -97,13 +98,13 @@ function volumesOf(reading: VolumesReading | null, action: Remove): readonly Off
   )
 }
 
-/** The volumes of all nodes, as they answer; null until the first does, or where none can be asked. */
+/** Updates as nodes respond. Null before the first response, or if the request fails. */
 function useVolumes(connectionId: string): VolumesReading | null {
   const client = useClient()
   const [reading, setReading] = useState<VolumesReading | null>(null)
   useEffect(() => {
     const stop = new AbortController()
-    // Removing goes without: then no volume is offered.
+    // On failure, the removal still works, but offers no volumes.
     follow(client, connectionId, stop.signal, setReading).catch(() => {})
     return () => stop.abort()
   }, [client, connectionId])

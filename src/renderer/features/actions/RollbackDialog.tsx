@@ -1,4 +1,4 @@
-// Back to the version before, which the engine kept whole, or to the image of an older one, as far as updates were recorded.
+// Rolls back to the previous spec, which Docker keeps, or to an older image from the activity history.
 import { Radio, Stack } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -26,7 +26,7 @@ function versionOf(image: string): string {
   return tag === '' ? `${name}@${digest}` : `${name}:${tag}`
 }
 
-/** More would be history, which the service's page has. */
+/** The service page has the full history. */
 const most = 5
 
 export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
@@ -55,9 +55,9 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
   return (
     <ActionForm {...common} actions={chosen} confirm="Roll back" hasField={older.length > 0}>
       {older.length > 0 && (
-        <Radio.Group label="Go back to" value={image} onChange={choose}>
+        <Radio.Group label="Roll back to" value={image} onChange={choose}>
           <Stack gap={4} mt={4}>
-            <Radio value="" label="The version before, with all its settings" data-autofocus />
+            <Radio value="" label="The previous version, with all its settings" data-autofocus />
             {older.map((each) => (
               <Radio
                 key={each.image}
@@ -65,7 +65,7 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
                 label={versionOf(each.image)}
                 description={
                   <>
-                    The image only. It ran until <RelativeTime at={each.until} suffix="ago" />.
+                    Changes only the image. It ran until <RelativeTime at={each.until} suffix="ago" />.
                   </>
                 }
               />

@@ -1,4 +1,4 @@
-// How many replicas: the field refuses what is no count, and the consequences follow what is typed.
+// Scales services. The preview updates as the replica count is typed.
 import { Group, NumberInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
@@ -52,7 +52,7 @@ export function ScaleDialog({ actions: asked, ...common }: ScaleDialogProps) {
         kind !== 'load' && (
           <Group align="flex-start" grow>
             <NumberInput
-              label={actions.length === 1 ? 'Replicas' : 'Replicas of each'}
+              label={actions.length === 1 ? 'Replicas' : 'Replicas per service'}
               {...form.field('replicas')}
               step={1}
               clampBehavior="none"

@@ -1,4 +1,4 @@
-// The file of the service's stack, changed along with the service: asked for beside what would happen, with its changed lines.
+// A checkbox that also applies a service change to its stack file, with a diff.
 import { Button, Checkbox } from '@mantine/core'
 import { lazy, Suspense, useState } from 'react'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
@@ -21,7 +21,7 @@ export function StackFileChoice({ file: { path, now, after }, isWanted, onChange
     <div className={classes.choice}>
       <div className={classes.line}>
         <Checkbox
-          label={`Change ${path}, too`}
+          label={`Also update ${path}`}
           checked={isWanted}
           onChange={(event) => onChange(event.currentTarget.checked)}
         />
@@ -31,8 +31,8 @@ export function StackFileChoice({ file: { path, now, after }, isWanted, onChange
       </div>
       {isOpen && (
         <div className={classes.lines}>
-          <Suspense fallback={<LoadingRows label="Reading the changes" rows={2} />}>
-            <ChangedLines label={`Changes of ${path}`} now={now} after={after} />
+          <Suspense fallback={<LoadingRows label="Loading changes" rows={2} />}>
+            <ChangedLines label={`Changes to ${path}`} now={now} after={after} />
           </Suspense>
         </div>
       )}

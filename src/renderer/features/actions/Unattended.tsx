@@ -1,4 +1,4 @@
-// What would go wrong with an action that runs while nobody watches, with one click that prevents it.
+// Warns about the risks of running an action unattended, and offers a one-click fix.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
@@ -23,7 +23,7 @@ export function Unattended({ connectionId, risks }: UnattendedProps) {
   return (
     <AttentionNotice
       tone="warn"
-      title="Nobody watches this update"
+      title="This update will run unattended"
       actions={
         <Button size="xs" variant="default" loading={prevent.isPending} onClick={() => prevent.mutate()}>
           Set up rollback

@@ -27,9 +27,9 @@ describe('mergePreviews', () => {
   const first = preview('web', '2026-01-01T10:00:05.000Z')
   const second = preview('api', '2026-01-01T10:00:00.000Z')
 
-  it('passes one through as it is', () => expect(mergePreviews([removal('web')], [first])).toBe(first))
+  it('returns a single preview unchanged', () => expect(mergePreviews([removal('web')], [first])).toBe(first))
 
-  it('says of each consequence whom it meets, and lists every command', () => {
+  it('names the target of each consequence, and lists every command', () => {
     const merged = mergePreviews([removal('web'), removal('api')], [first, second])
     expect(merged?.consequences.map((each) => each.text)).toEqual([
       'web: 2 tasks stop.',
@@ -40,7 +40,7 @@ describe('mergePreviews', () => {
     expect(merged?.asOf).toBe(second.asOf)
   })
 
-  it('says once what is so for all of them together', () => {
+  it('lists a shared consequence once', () => {
     const shared = { tone: 'bad', text: 'web and api are the last ones.', detail: '' } as const
     const [one, two] = [first, second].map((each) => ({
       ...each,
@@ -54,7 +54,7 @@ describe('mergePreviews', () => {
     ])
   })
 
-  it('waits until every answer is there', () => {
+  it('returns null until all previews have loaded', () => {
     expect(mergePreviews([removal('web'), removal('api')], [first])).toBeNull()
   })
 })

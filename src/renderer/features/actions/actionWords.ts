@@ -1,9 +1,9 @@
-// The words of actions before main has answered with the preview, and for several at once.
+// Labels for actions whose preview has not loaded yet, and for bulk actions.
 import { formatList } from '../../ui/format.ts'
 import { verbOf, type ActionInput } from '../../../shared/actions/index.ts'
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 
-/** The name or id an action is about, as it was given. */
+/** The target's name or id, as given in the action. */
 export function targetOf(action: ActionInput): string {
   if ('service' in action) return action.service
   if (action.kind === 'image.build') return action.image
@@ -14,7 +14,7 @@ export function targetOf(action: ActionInput): string {
     )
   if (action.kind === 'image.pull') return action.image
   if (action.kind === 'image.prune') return namesOf(action.nodes, 'nodes')
-  // Asked for by its id: main's preview gives its name.
+  // The action has only the node id. The preview supplies the name.
   if (action.kind === 'swarm.renewAddress') return 'this manager'
   if ('app' in action) return action.app
   if ('node' in action) return action.node ?? ''
@@ -35,7 +35,7 @@ export function targetOf(action: ActionInput): string {
 const namesOf = (names: readonly string[], what: string): string =>
   names.length === 1 ? (names[0] ?? what) : `${names.length} ${what}`
 
-/** As in `Restart shop_api` or `Restart 3 services`; main's preview replaces it for one. */
+/** As in `Restart shop_api` or `Restart 3 services`. For a single action, the preview's title replaces it. */
 export function provisionalTitle(actions: readonly [ActionInput, ...ActionInput[]]): string {
   const [first] = actions
   return `${verbOf(first)} ${actions.length === 1 ? targetOf(first) : groupName(actions)}`
@@ -45,11 +45,11 @@ export function provisionalTitle(actions: readonly [ActionInput, ...ActionInput[
 export const groupName = (actions: readonly [ActionInput, ...ActionInput[]]): string =>
   `${actions.length} ${actions[0].kind.replace(/\..*/, '')}s`
 
-/** As in `Restart 3 services`: the button for several. */
+/** The button label for a bulk action, as in `Restart 3 services`. */
 export const groupVerb = (actions: readonly [ActionInput, ...ActionInput[]]): string =>
   `${verbOf(actions[0])} ${groupName(actions)}`
 
-/** The previews of several actions as one: every consequence with the name it is about, every command. */
+/** Merges the previews of several actions, and prefixes each consequence with its target's name. */
 export function mergePreviews(
   actions: readonly [ActionInput, ...ActionInput[]],
   previews: readonly ActionPreview[],
@@ -93,7 +93,7 @@ export function mergePreviews(
   }
 }
 
-/** What is so for all of them together, each of them says. */
+/** A consequence of the whole group appears in every preview. */
 const withoutRepeats = (all: readonly Consequence[]): Consequence[] => [
   ...new Map(all.map((each) => [`${each.text}${each.detail}`, each])).values(),
 ]

@@ -18,7 +18,7 @@ const image = (day: number, old: number, next: number) =>
 const images = (events: readonly SwarmEvent[], present: string) =>
   earlierImages(events, present).map((each) => each.image)
 
-it('lists what ran before the version that a rollback brings back', () => {
+it('lists the images older than the one that a rollback restores', () => {
   const events = [
     image(1, 1, 2),
     image(2, 2, 3),
@@ -29,7 +29,7 @@ it('lists what ran before the version that a rollback brings back', () => {
   expect(earlierImages(events, 'web:4')[0]?.until).toBe('2026-01-02T10:00:00.000Z')
 })
 
-it('lists the image before where the last update changed something else', () => {
+it('lists the previous image if the last update did not change the image', () => {
   const scaled = update(3, { 'replicas.old': '1', 'replicas.new': '2' })
   expect(images([image(1, 1, 2), scaled], 'web:2')).toEqual(['web:1'])
 })

@@ -1,15 +1,15 @@
-// The images that a service ran before, as far as its updates were recorded. Pure.
+// Finds a service's earlier images in its recorded updates.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
 export interface EarlierImage {
   readonly image: string
-  /** ISO time when another took its place. */
+  /** The ISO time at which it was replaced. */
   readonly until: string
 }
 
 /**
- * Newest first, each once; without the present one and without that of the version before, which a rollback brings back whole.
- * @param events of the service, oldest first
+ * Newest first, without duplicates. Omits the current image, and the one that a normal rollback restores.
+ * @param events the service's events, oldest first
  */
 export function earlierImages(events: readonly SwarmEvent[], present: string): readonly EarlierImage[] {
   const updates = events

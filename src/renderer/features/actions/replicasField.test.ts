@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { replicasOf } from './replicasField.ts'
 
-describe('replicasOf', () => {
+describe('parseReplicas', () => {
   it.each([
     [0, 0],
     ['5', 5],
     ['1,000', 1000],
-  ])('takes %s', (typed, value) => expect(replicasOf(typed)).toEqual({ data: value }))
+  ])('accepts %s', (typed, value) => expect(replicasOf(typed)).toEqual({ data: value }))
 
   it.each([
     [-1, 'Replicas cannot be negative.'],
@@ -14,7 +14,7 @@ describe('replicasOf', () => {
     ['x', 'Enter a whole number.'],
     ['', 'Enter a whole number.'],
     [1e9, 'At most 1,000,000 replicas.'],
-  ])('refuses %s at the field', (typed, error) =>
+  ])('rejects %s with a field error', (typed, error) =>
     expect(replicasOf(typed)).toEqual({ errors: { replicas: error } }),
   )
 })

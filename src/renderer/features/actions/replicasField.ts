@@ -1,8 +1,7 @@
-// What is typed into the field for replicas, as a count or as the reason why it is none.
 import { replicaCount } from '../../../shared/model/serviceSpec.ts'
 import type { Validated } from '../../ui/form/validation.ts'
 
-/** Takes what a NumberInput holds: a number, or text where it is not (yet) one. */
+/** Validates a NumberInput value, which is a string while the input is not a number. */
 export function replicasOf(typed: string | number): Validated<number> {
   const text = String(typed).replaceAll(',', '').trim()
   const parsed = replicaCount.safeParse(text === '' ? undefined : Number(text))

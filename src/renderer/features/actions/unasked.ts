@@ -1,5 +1,5 @@
-// What a form holds in the place of an action while a field is wrong. It is never asked about nor run; were it ever, the engine
-// would refuse it, since nothing is called so.
+// A form uses this placeholder while its fields are invalid. It is never previewed or run. Even if it were,
+// Docker would reject it, because no network has this name.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
 export const unasked: ActionInput = { kind: 'network.remove', network: 'nothing/yet' }

@@ -1,5 +1,4 @@
-// The dialogs of actions against a client that answers like the program: what is refused at the field, what must be
-// typed, what a refusal offers, and what becomes of it when the cluster changes meanwhile.
+// Tests the action dialogs against a fake client.
 import { MantineProvider } from '@mantine/core'
 import { act, cleanup, render, screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
@@ -53,7 +52,7 @@ function open(
 ) {
   const run = vi.fn(answers.run ?? (() => Promise.resolve({})))
   const ask = vi.fn((input: Asked) => Promise.resolve((answers.preview ?? (() => preview()))(input)))
-  // The dialogs call only these; a whole client would hide that.
+  // A partial client shows that the dialogs call only these methods.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
     connections: { watch: answers.picture ? saved : silence },
@@ -76,7 +75,7 @@ function open(
 const scale: ActionInput = { kind: 'service.scale', service: 'web', replicas: 2, from: 2 }
 
 describe('scaling', () => {
-  it('asks nothing until another count is typed, then shows what would happen and runs it', async () => {
+  it('requests no preview until the count changes, then previews and runs the action', async () => {
     const dialog = open([scale])
     expect(screen.getByRole('button', { name: 'Scale web' })).toBeDisabled()
     expect(dialog.ask).not.toHaveBeenCalled()
@@ -86,7 +85,7 @@ describe('scaling', () => {
     const confirm = await screen.findByRole('button', { name: 'Scale web to 5' })
     const consequence = screen.getByText('3 tasks start.')
     expect(consequence).toBeVisible()
-    // Below the field, which else would move while it is used.
+    // The preview is below the field, so that the field does not move while the user types.
     expect(field.compareDocumentPosition(consequence)).toBe(Node.DOCUMENT_POSITION_FOLLOWING)
     expect(screen.getByText(/docker service scale web=5/)).toBeVisible()
     await waitFor(() => expect(confirm).toBeEnabled())
@@ -98,12 +97,12 @@ describe('scaling', () => {
     })
   })
 
-  it('changes the file of the stack, too, unless that is unticked', async () => {
+  it('also updates the stack file unless the checkbox is cleared', async () => {
     const stackFile = { path: 'shop.yml', now: 'replicas: 2', after: 'replicas: 5' }
     for (const isWanted of [true, false]) {
       const dialog = open([scale], { preview: () => preview({ stackFile }) })
       await userEvent.type(screen.getByRole('textbox', { name: 'Replicas' }), '{Backspace}5')
-      const choice = await screen.findByRole('checkbox', { name: 'Change shop.yml, too' })
+      const choice = await screen.findByRole('checkbox', { name: 'Also update shop.yml' })
       if (!isWanted) await userEvent.click(choice)
       const confirm = await screen.findByRole('button', { name: 'Scale web to 5' })
       await waitFor(() => expect(confirm).toBeEnabled())
@@ -114,7 +113,7 @@ describe('scaling', () => {
     }
   })
 
-  it('keeps Enter that comes before what would happen is computed', async () => {
+  it('queues an Enter that is pressed before the preview has loaded', async () => {
     const dialog = open([scale])
     const field = screen.getByRole('textbox', { name: 'Replicas' })
     await userEvent.clear(field)
@@ -124,7 +123,7 @@ describe('scaling', () => {
     expect(dialog.run.mock.calls[0]?.[0].action).toMatchObject({ replicas: 5 })
   })
 
-  it('does not take that Enter for a yes to what stops tasks', async () => {
+  it('does not let an early Enter confirm a destructive action', async () => {
     const dialog = open([scale], { preview: () => preview({ confirm: 'Scale web to 0', destructive: true }) })
     const field = screen.getByRole('textbox', { name: 'Replicas' })
     await userEvent.clear(field)
@@ -138,7 +137,7 @@ describe('scaling', () => {
     ['1.5', 'Replicas are a whole number.'],
     ['x', 'Enter a whole number.'],
     ['1000000000', 'At most 1,000,000 replicas.'],
-  ])('refuses %s at the field', async (typed, reason) => {
+  ])('rejects %s with a field error', async (typed, reason) => {
     const dialog = open([scale])
     const field = screen.getByRole('textbox', { name: 'Replicas' })
     await userEvent.clear(field)
@@ -170,7 +169,7 @@ describe('removing', () => {
     await waitFor(() => expect(dialog.onClose).toHaveBeenCalled())
   })
 
-  it('goes on after the one that was refused, without doing the first again', async () => {
+  it('resumes at the rejected action without repeating earlier actions', async () => {
     const conflict = new AppError('engine.conflict', 'web was changed meanwhile.')
     let refusals = 1
     const dialog = open(
@@ -189,9 +188,9 @@ describe('removing', () => {
     const confirm = await screen.findByRole('button', { name: 'Restart 2 services' })
     await waitFor(() => expect(confirm).toBeEnabled())
     await userEvent.click(confirm)
-    expect(await screen.findByText('web was refused; 1 of 2 are under way.')).toBeVisible()
+    expect(await screen.findByText('web was rejected; 1 of 2 are in progress.')).toBeVisible()
     expect(screen.getByText('web was changed meanwhile.')).toBeVisible()
-    await userEvent.click(screen.getByRole('button', { name: 'Look again' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Check again' }))
     expect(screen.queryByText('web was changed meanwhile.')).toBeNull()
     await userEvent.click(screen.getByRole('button', { name: 'Restart 2 services' }))
     await waitFor(() => expect(dialog.onClose).toHaveBeenCalled())
@@ -204,7 +203,7 @@ describe('removing', () => {
 describe('while the cluster changes', () => {
   afterEach(() => vi.useRealTimers())
 
-  it('is computed again, keeps what was typed, and asks no more than a few times', async () => {
+  it('refreshes the preview with throttling, and keeps the typed input', async () => {
     vi.useFakeTimers({ shouldAdvanceTime: true })
     let push = (): void => {}
     let mounts = false
@@ -242,7 +241,7 @@ describe('while the cluster changes', () => {
     expect(dialog.ask.mock.calls.length - asked).toBeLessThanOrEqual(3)
   })
 
-  it('waits with the button when it can no longer be computed', async () => {
+  it('disables the button if the preview starts to fail', async () => {
     vi.useFakeTimers({ shouldAdvanceTime: true })
     let isLost = false
     open([{ kind: 'service.restart', service: 'web' }], {
@@ -280,7 +279,7 @@ describe('changing the image', () => {
     await waitFor(() => expect(ask.mock.calls.slice(0, 2).map(([{ action }]) => action)).toMatchObject(saved))
   })
 
-  it('refuses what is no reference', async () => {
+  it('rejects an invalid image reference', async () => {
     open([
       {
         kind: 'service.image',
@@ -311,7 +310,7 @@ describe('an action that leaves data behind', () => {
     expect(run.mock.calls.map(([{ action }]) => action)).toEqual([{ ...restart, acceptDataLoss: true }])
   })
 
-  it('offers the checkbox after a refusal that the preview did not foresee', async () => {
+  it('offers the checkbox after an error that the preview did not predict', async () => {
     const refusal = new AppError('data.atRisk', 'Nothing was changed.', { details: { dataRisks: [risk] } })
     const { run } = open([restart], {
       preview: () => preview({ confirm: 'Restart' }),

@@ -1,4 +1,4 @@
-// The one way to change the cluster from a page: hand over the action(s), the right dialog opens, asks and runs.
+// Pages change the cluster only through this hook, which opens the matching dialog for an action.
 import { useCallback, useContext } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -18,9 +18,9 @@ import { ScaleDialog } from './ScaleDialog.tsx'
 import { provisionalTitle } from './actionWords.ts'
 
 /**
- * Answers a function that opens the dialog for one action or several of one kind. Scale and change of image ask for the
- * value there: pass the present one, also as `from`, so that a change made meanwhile by somebody else is noticed.
- * @param connectionId the cluster; left out: the cluster at hand
+ * Returns a function that opens the dialog for one action, or for several of the same kind. For scaling and
+ * image changes, pass the current value, and repeat it in `from` so that concurrent changes are detected.
+ * @param connectionId defaults to the current cluster
  */
 export function useAct(connectionId?: string): (action: ActionInput | readonly ActionInput[]) => void {
   const store = useContext(ClusterContext)
@@ -28,7 +28,7 @@ export function useAct(connectionId?: string): (action: ActionInput | readonly A
     (wanted) => {
       const actions = isList(wanted) ? wanted : [wanted]
       const id = connectionId ?? store?.get().connection.id
-      if (id === undefined) throw new AppError('internal', 'An action was asked for outside a cluster.')
+      if (id === undefined) throw new AppError('internal', 'An action was requested outside a cluster.')
       const [first] = actions
       if (first !== undefined) openActionDialog(id, [first, ...actions.slice(1)])
     },
@@ -48,7 +48,7 @@ function openActionDialog(connectionId: string, actions: readonly [ActionInput, 
 export interface ActionDialogProps {
   readonly connectionId: string
   readonly actions: readonly [ActionInput, ...ActionInput[]]
-  /** The title, once main has said it. */
+  /** Receives the title from the preview. */
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }

@@ -1,4 +1,4 @@
-// A time at which the present number of replicas returns: a rule that runs once.
+// The "Scale back at" field, which creates a one-time rule that restores the current replica count.
 import { TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
@@ -13,9 +13,9 @@ import { tellFailure } from '../connections/tellFailure.ts'
 
 interface BackAt {
   readonly field: ReactNode
-  /** Nothing is typed, or it is understood. */
+  /** The field is empty or holds a valid time. */
   readonly isReady: boolean
-  /** Takes back what these did, at that time. */
+  /** Schedules the undo of these operations. */
   readonly save: (done: readonly Operation[]) => void
 }
 
@@ -32,7 +32,7 @@ export function useBackAt(connectionId: string): BackAt {
     field: (
       <TextInput
         label="Scale back at"
-        placeholder="never, or as in 18:00"
+        placeholder="Never, or a time such as 18:00"
         inputWrapperOrder={['label', 'input', 'description', 'error']}
         description={isRead && text !== '' && next !== undefined && `on ${formatDay(next)} (${here})`}
         value={typed}

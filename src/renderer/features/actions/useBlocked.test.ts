@@ -13,26 +13,26 @@ const connected = {
   apiVersion: '1.51',
 } as const
 
-describe('why nothing can be changed', () => {
-  it('is nothing on a live cluster', () => {
+describe('the reason why changes are blocked', () => {
+  it('is null for a connected cluster', () => {
     expect(blockOf({ connection: connection(), link: connected, problem: null })).toBeNull()
   })
-  it('is the connection where it is read-only, whatever the link', () => {
+  it('is the read-only setting, regardless of the connection state', () => {
     expect(blockOf({ connection: connection({ readOnly: true }), link: connected, problem: null })).toBe(
       'This connection is read-only',
     )
   })
-  it('names the role that may, for a token of another', () => {
+  it('names the required role if the token lacks it', () => {
     const cluster = { connection: connection({ role: 'operator' }), link: connected, problem: null }
     expect(blockOf(cluster)).toBeNull()
     expect(blockOf(cluster, 'admin')).toBe('This needs the role Admin')
   })
-  it('is the link while it is lost', () => {
+  it('is the connection state while disconnected', () => {
     expect(blockOf({ connection: connection(), link: { state: 'idle' }, problem: null })).toBe(
       'Not connected',
     )
   })
-  it('is the problem in its own words', () => {
+  it('is the message of a swarm error', () => {
     const problem = new AppError('swarm.noQuorum', '1 of 3 managers answers.').toData()
     expect(blockOf({ connection: connection(), link: connected, problem })).toBe('1 of 3 managers answers.')
   })

@@ -1,4 +1,4 @@
-// Why nothing can be changed now: every control on the page is disabled with this sentence, which also names the role that may.
+// Why changes are not possible right now. Disabled controls show this reason, including any required role.
 import { useQuery } from '@tanstack/react-query'
 import { highestRole, mayAct, roleNeeded, type Role } from '../../../shared/access/access.ts'
 import { assertNever } from '../../../shared/errors.ts'
@@ -11,7 +11,6 @@ import { useClusterSelect, useConnections, useWireState, type ClusterPicture } f
 /** `cluster`: an operator whose token is for all stacks. */
 export type Needed = Role | 'cluster'
 
-/** What it takes to do all of these. */
 export function neededFor(actions: readonly ActionInput[]): Needed {
   const role = highestRole(actions.map(roleOf))
   return role === 'operator' && partsOf(actions) === null ? 'cluster' : role
@@ -24,14 +23,14 @@ const blocks: Readonly<Record<Needed, (picture: ClusterPicture) => string | null
   admin: (picture) => blockOf(picture, 'admin'),
 }
 
-/** null: changes are possible. @param needed the role that may make them */
+/** Null if changes are possible. @param needed the required role */
 export function useBlocked(needed: Needed = 'operator'): string | null {
   const wire = useWireState()
   const reason = useClusterSelect(blocks[needed])
-  return wire.state === 'open' ? reason : 'The page has lost its link to Swarmdeck'
+  return wire.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
-/** What is there to bring an engine into a swarm, or out of one that is not well. */
+/** Actions for a host that is not in a swarm, or whose swarm is broken. */
 const worksWithoutSwarm: ReadonlySet<ActionKind> = new Set<ActionKind>([
   'compose.up',
   'compose.down',
@@ -44,36 +43,35 @@ const worksWithoutSwarm: ReadonlySet<ActionKind> = new Set<ActionKind>([
   'swarm.startEngine',
 ])
 
-/** The same where no swarm is needed: what the swarm says of itself is no reason. */
+/** Like `useBlocked`, but ignores swarm errors. */
 export function useBlockedWithoutSwarm(): string | null {
   const wire = useWireState()
   const reason = useClusterSelect((picture) => blockOf({ ...picture, problem: null }, 'cluster'))
-  return wire.state === 'open' ? reason : 'The page has lost its link to Swarmdeck'
+  return wire.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
-/** The same for a dialog, which stands outside the pages of a cluster. */
+/** Like `useBlocked`, for dialogs, which render outside the cluster context. */
 export function useDialogBlock(connectionId: string, actions: readonly ActionInput[]): string | null {
   const wire = useWireState()
   const { list } = useConnections()
   const saved = list?.find((each) => each.connection.id === connectionId)
-  if (wire.state !== 'open') return 'The page has lost its link to Swarmdeck'
+  if (wire.state !== 'open') return 'The page has lost its connection to Swarmdeck'
   if (saved === undefined) return null
   const needsSwarm = !actions.every((each) => worksWithoutSwarm.has(each.kind))
   const problem = needsSwarm ? saved.glance.problem : null
   return blockOf({ connection: saved.connection, link: saved.glance.link, problem }, neededFor(actions))
 }
 
-/** Only the role counts: for what is no change of the cluster, such as muting its alerts. */
+/** Checks only the role. For actions that do not change the cluster, such as muting its alerts. */
 export const useRoleBlock = (): string | null =>
   useClusterSelect(({ connection: { role } }) => (role === 'viewer' ? roleNeeded('operator') : null))
 
-/** The same for the program itself and what all clusters share, such as the list of clusters. */
+/** Checks the role for app-wide changes, such as editing the cluster list. */
 export function useProgramBlock(needed: Role = 'admin'): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
   return data === undefined || mayAct(data.role, needed) ? null : `${roleNeeded(needed)} for all clusters`
 }
 
-/** From the connection, its link, and what keeps the cluster from being shown. */
 export function blockOf(
   { connection, link, problem }: Pick<ClusterPicture, 'connection' | 'link' | 'problem'>,
   needed: Needed = 'operator',
@@ -86,7 +84,7 @@ export function blockOf(
     case 'connected':
       return problem === null ? null : problem.message
     case 'reconnecting':
-      return 'The link is being restored'
+      return 'Reconnecting'
     case 'connecting':
     case 'asking':
       return 'Not connected yet'

@@ -1,6 +1,6 @@
-// What main asks for too, because the dialog may have been drawn before it was needed: the name that was typed.
+// The main process checks the typed name too, because it may have become necessary after the dialog opened.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
-/** @param typed empty where no name was asked for */
+/** @param typed empty if the dialog required no name */
 export const withTypedName = (action: ActionInput, typed: string): ActionInput =>
   action.kind === 'swarm.leave' && typed !== '' ? { ...action, typedName: typed } : action

@@ -1,7 +1,6 @@
-// Drops what the user saw when asking, once they have been told that it changed and go on.
+// Removes the `from` precondition, once the user has seen a conflict and chosen to continue.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
-/** The same actions without `from`. */
 export function withoutFrom<A extends ActionInput>(actions: readonly [A, ...A[]]): readonly [A, ...A[]] {
   const [first, ...rest] = actions
   return [drop(first), ...rest.map(drop)]

@@ -1,4 +1,4 @@
-// Events of the cluster and what was done from here, in one line of time: of all, or of one service.
+// A timeline of cluster events and Swarmdeck actions, for the whole cluster or for one service.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState, type ReactNode } from 'react'
@@ -19,19 +19,19 @@ const most = 1000
 
 export interface ActivityListProps {
   readonly connectionId: string
-  /** Only what changed it: itself, or with its stack. */
+  /** Limits the list to changes of this service or its stack. */
   readonly service?: Pick<Service, 'name' | 'stack'>
   readonly show?: TimelineShow
-  /** Words that must occur. */
+  /** Filter text. Every word must match. */
   readonly typed?: string
-  /** In place of an empty list. */
+  /** Shown if the list is empty. */
   readonly empty: ReactNode
 }
 
 export function ActivityList({ connectionId, service, show = 'all', typed = '', empty }: ActivityListProps) {
   const [params] = useSearchParams()
   const at = askedTime(params)
-  // Marks of charts lead here, however far back.
+  // A chart marker can link to an old change, so load as much as possible.
   const [limit, setLimit] = useState(at === null ? first : most)
   const { events, error } = useEvents(connectionId, limit, service?.name)
   const audit = useQuery(auditQuery(useClient(), connectionId, limit))
@@ -45,17 +45,17 @@ export function ActivityList({ connectionId, service, show = 'all', typed = '', 
   return (
     <>
       {error !== null && events === null && show !== 'deeds' && (
-        <ErrorNotice error={error} title="Events of the cluster could not be read." />
+        <ErrorNotice error={error} title="Could not load the cluster events." />
       )}
       {audit.isError && (
         <ErrorNotice
           error={errorData(audit.error)}
-          title="What was done from here could not be read."
+          title="Could not load the audit log."
           onRetry={() => void audit.refetch()}
         />
       )}
       {shown.length > 0 && <Timeline moments={shown} connectionId={connectionId} at={at} />}
-      {shown.length === 0 && (isLoading ? <LoadingRows label="Reading activity" rows={10} /> : empty)}
+      {shown.length === 0 && (isLoading ? <LoadingRows label="Loading activity" rows={10} /> : empty)}
       {isMore && (
         <div className={classes.more}>
           <Button variant="default" onClick={() => setLimit(most)}>

@@ -1,4 +1,4 @@
-// All that happened in the cluster, filtered by kind and by what is typed.
+// The cluster's activity, filtered by type and text.
 import { Button, SegmentedControl, TextInput } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useSearchParams } from 'react-router'
@@ -11,7 +11,7 @@ import page from './ActivityPage.module.css'
 const shows: readonly { readonly value: TimelineShow; readonly label: string }[] = [
   { value: 'all', label: 'All' },
   { value: 'events', label: 'Cluster events' },
-  { value: 'deeds', label: 'Done from here' },
+  { value: 'deeds', label: 'Swarmdeck actions' },
 ]
 
 export function ActivityPage() {
@@ -42,7 +42,7 @@ export function ActivityPage() {
           onChange={(event) => set('filter', event.currentTarget.value)}
         />
         <SegmentedControl
-          aria-label="What is shown"
+          aria-label="Activity type"
           value={show}
           onChange={(value) => set('show', value)}
           data={shows.map((each) => ({ ...each }))}
@@ -55,7 +55,7 @@ export function ActivityPage() {
           typed={typed}
           empty={
             <EmptyState
-              title={isFiltered ? 'Nothing fits the filter' : 'Nothing has happened yet'}
+              title={isFiltered ? 'No matching activity' : 'No activity yet'}
               action={
                 isFiltered ? (
                   <Button variant="default" onClick={() => setParams({}, { replace: true })}>
@@ -65,7 +65,7 @@ export function ActivityPage() {
               }
             >
               {isFiltered
-                ? 'Neither an event of the cluster nor an action from here holds these words.'
+                ? 'No cluster event or Swarmdeck action matches the filter.'
                 : 'Swarmdeck records what happens in the cluster while it is connected.'}
             </EmptyState>
           }

@@ -1,4 +1,4 @@
-// One entry of the audit log: what was done from here, by whom, how it ended.
+// One audit log entry: the action, the user and the outcome.
 import type { ReactNode } from 'react'
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -8,11 +8,11 @@ import classes from './Timeline.module.css'
 
 export interface AuditRowProps {
   readonly entry: AuditEntry
-  /** Names the cluster too, where entries of several stand together. */
+  /** Also shows the cluster name, for lists that span several clusters. */
   readonly withCluster?: boolean
-  /** The one that somebody looks for. */
+  /** Highlights the row as the target of a link. */
   readonly isCurrent?: boolean
-  /** Before who did it. */
+  /** Rendered before the user name. */
   readonly children?: ReactNode
 }
 
@@ -41,8 +41,6 @@ export function AuditRow({ entry, withCluster = false, isCurrent = false, childr
     </li>
   )
 }
-
-// How the outcome of an audited deed is shown.
 
 const outcomes: Readonly<Record<AuditEntry['outcome'], StatusAndWord>> = {
   running: { status: 'busy', word: 'Running' },

@@ -1,4 +1,4 @@
-// One event of the cluster; what it is about opens where it still exists.
+// One cluster event, with a link to its object if that still exists.
 import { useState, type ReactNode } from 'react'
 import { Link } from 'react-router'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -18,9 +18,9 @@ const typeWords: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
 export interface EventRowProps {
   readonly event: SwarmEvent
   readonly connectionId: string
-  /** The one that somebody looks for. */
+  /** Highlights the row as the target of a link. */
   readonly isCurrent?: boolean
-  /** At its end. */
+  /** Rendered at the end of the row. */
   readonly children?: ReactNode
 }
 
@@ -35,7 +35,7 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
         ? picture.servicesById.has(actorId)
         : type === 'node' && picture.nodesById.has(actorId),
   )
-  // A node that is just joining has not said its name yet; it may have by now.
+  // The event for a joining node has no name, but the cluster state may have it by now.
   const hostname = useClusterSelect((picture) => picture.nodesById.get(actorId)?.hostname)
   if (event.action === 'gap') return <Gap event={event} />
   const name = actorName || hostname || shortId(actorId)
@@ -79,7 +79,7 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
   )
 }
 
-/** A time of which nothing is known. */
+/** A period that was not recorded. */
 const Gap = ({ event: { at, attributes } }: { readonly event: SwarmEvent }) => (
   <li className={classes.row}>
     <StatusGlyph status="idle" size={14} />

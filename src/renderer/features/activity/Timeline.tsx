@@ -1,4 +1,4 @@
-// Events of the cluster and deeds from here by day, newest first. A chart's mark leads to one change among them.
+// Cluster events and Swarmdeck actions by day, newest first. A chart marker can link to one of them.
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react'
 import { useClusterSelect, type ClusterPicture } from '../../api/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
@@ -9,18 +9,18 @@ import { byDay, type Moment } from './timeline.ts'
 import { timelineRows, type TimelineRow } from './timelineRows.ts'
 import classes from './Timeline.module.css'
 
-/** One change has several events, a few seconds apart; milliseconds. */
+/** One change emits several events, a few seconds apart. */
 const together = 20_000
 
 export interface TimelineProps {
   readonly moments: readonly Moment[]
   readonly connectionId: string
-  /** When the change to show happened, milliseconds since 1970. */
+  /** The time of the change to highlight, in Unix milliseconds. */
   readonly at: number | null
 }
 
 export function Timeline({ moments, connectionId, at }: TimelineProps) {
-  // Changes once a day: the names of days do.
+  // Changes once a day, which updates the labels "Today" and "Yesterday".
   const today = new Date(useNow()).toDateString()
   const rows = useTimelineRows(moments)
   const days = useMemo(() => byDay(rows, new Date(today)), [rows, today])
@@ -76,7 +76,7 @@ export const keyOf = (moment: Moment): string | number =>
 interface TimelineItemProps {
   readonly row: TimelineRow
   readonly connectionId: string
-  /** The one that somebody looks for. */
+  /** Highlights the row as the target of a link. */
   readonly isCurrent?: boolean
 }
 
@@ -100,7 +100,7 @@ export function TimelineItem({ row: { head, parts }, connectionId, isCurrent = f
             aria-expanded={isOpen}
             onClick={() => setOpen(!isOpen)}
           >
-            {isOpen ? 'Fold' : formatPlural(parts.length, 'event')}
+            {isOpen ? 'Collapse' : formatPlural(parts.length, 'event')}
           </button>
         ),
       })}

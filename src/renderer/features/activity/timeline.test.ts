@@ -1,4 +1,3 @@
-// Events and deeds share one line of time: newest first, each once, filtered by what is typed.
 import { expect, test } from 'vitest'
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -33,17 +32,17 @@ const early = event('e1', '2026-01-01T10:00:00.000Z')
 const late = event('e2', '2026-01-01T12:00:00.000Z', 'api')
 const deed = entry(1, '2026-01-01T11:00:00.000Z')
 
-test('an event that is replayed after a reconnect stands there once', () => {
+test('an event that is replayed after a reconnect is listed once', () => {
   expect(mergeEvents([early], [early, late], 10).map((each) => each.id)).toEqual(['e2', 'e1'])
   expect(mergeEvents([early], [late], 1).map((each) => each.id)).toEqual(['e2'])
 })
 
-test('events and deeds interleave by time', () => {
+test('events and audit entries are interleaved by time', () => {
   const all = moments([early, late], [deed], 'all', '')
   expect(all.map((each) => each.kind)).toEqual(['event', 'deed', 'event'])
 })
 
-test('the filter keeps one kind, and what holds every word', () => {
+test('filters by type and requires every word to match', () => {
   expect(moments([early, late], [deed], 'deeds', '')).toHaveLength(1)
   expect(moments([early, late], [deed], 'all', 'WEB scale')).toMatchObject([{ kind: 'deed' }])
   expect(moments([early, late], [deed], 'events', 'api')).toMatchObject([{ at: late.at }])
@@ -70,7 +69,7 @@ test('a service has its own changes and those of its stack', () => {
   ])
 })
 
-test('days are named as people name them', () => {
+test('recent days are labeled Today and Yesterday', () => {
   const now = new Date(2026, 0, 2, 12)
   const at = (day: number) => new Date(2026, 0, day, 9).toISOString()
   const days = byDay(moments([event('a', at(2)), event('b', at(1))], [], 'all', ''), now)

@@ -1,4 +1,4 @@
-// Events of the cluster and deeds from here in one line of time. Pure.
+// Merges cluster events and audit entries into one timeline.
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
@@ -14,7 +14,7 @@ export interface Day<Row> {
   readonly rows: readonly Row[]
 }
 
-/** Newest first, each event once (a reopened stream replays), at most `most`. */
+/** Newest first, and deduplicated, because a reopened stream replays events. */
 export function mergeEvents(
   known: readonly SwarmEvent[],
   arrived: readonly SwarmEvent[],
@@ -25,7 +25,7 @@ export function mergeEvents(
   return [...byId.values()].sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0)).slice(0, most)
 }
 
-/** The moments that fit the filter, newest first. Every word typed must occur. */
+/** The matching entries, newest first. Every word of the filter text must occur. */
 export function moments(
   events: readonly SwarmEvent[],
   entries: readonly AuditEntry[],
@@ -42,7 +42,7 @@ export function moments(
     .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
 }
 
-/** What happened to a service, by itself or with its stack, and the times of which nothing is known. */
+/** Keeps the entries about a service or its stack, and the gap markers. */
 export const momentsOfService = (
   all: readonly Moment[],
   name: string,
@@ -57,13 +57,13 @@ export const momentsOfService = (
     return (what.startsWith('service.') && target === name) || (what.startsWith('stack.') && target === stack)
   })
 
-/** When the change that an address asks for happened, milliseconds since 1970. */
+/** The time of the change that the URL links to, in Unix milliseconds. */
 export function askedTime(params: URLSearchParams): number | null {
   const at = Number(params.get('at') ?? NaN)
   return Number.isFinite(at) ? at : null
 }
 
-/** Groups rows (newest first) by the day they fall on, where the user is. */
+/** Groups rows (newest first) by day in the user's time zone. */
 export function byDay<Row extends { readonly at: string }>(
   all: readonly Row[],
   now: Date,

@@ -1,4 +1,3 @@
-// A deploy is one row, whoever made it.
 import { expect, test } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { moments } from './timeline.ts'
@@ -48,14 +47,14 @@ const told = (events: readonly SwarmEvent[], entries: readonly (typeof deploy)[]
     parts.length,
   ])
 
-test('the beginning and the end of an update are one row, however long it takes', () => {
+test('the start and end of an update share a row, however long it takes', () => {
   expect(told([begun(0, 'web'), completed(300, 'web')])).toEqual([
     ['web update completed: image set to web:2', 2],
   ])
   expect(told([begun(0, 'web'), completed(5, 'web'), begun(10, 'web')])).toHaveLength(2)
 })
 
-test('what the docker command line deploys is one row of the stack', () => {
+test('a deploy from the Docker CLI becomes one row for the stack', () => {
   const config = event(0, 'shop_conf', { type: 'config', action: 'create', text: 'created', tone: 'ok' })
   expect(
     told([
@@ -68,7 +67,7 @@ test('what the docker command line deploys is one row of the stack', () => {
   ).toEqual([['shop 1 config created, 2 services updated', 5]])
 })
 
-test('a deploy from here holds its events, and not those of others', () => {
+test('a Swarmdeck deploy groups its own events, but not unrelated events', () => {
   const events = [begun(1, 'shop_web'), completed(20, 'shop_web'), event(3, 'db'), event(200, 'shop_api')]
   expect(told(events, [deploy])).toEqual([
     ['shop_api updated', 0],

@@ -1,4 +1,5 @@
-// One deploy has many events: each service, config and network, and the beginning and the end of each update. They are one row. Pure.
+// Groups the events of one deploy into a single row. A deploy emits events for each service, config and
+// network, and for the start and end of each update.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
 import type { Moment } from './timeline.ts'
@@ -6,16 +7,16 @@ import type { Moment } from './timeline.ts'
 export interface TimelineRow {
   readonly at: string
   readonly head: Moment
-  /** What it sums up, newest first; empty where it stands for itself. */
+  /** The grouped entries, newest first. Empty for a row with a single entry. */
   readonly parts: readonly Moment[]
 }
 
 type Moments = [Moment, ...Moment[]]
 
-/** Events of one deploy follow one another sooner than this; milliseconds. */
+/** The maximum gap between two events of the same deploy. */
 const together = 60_000
 
-/** @param all newest first @param stacks their names */
+/** @param all newest first @param stacks stack names */
 export function timelineRows(all: readonly Moment[], stacks: ReadonlySet<string>): readonly TimelineRow[] {
   const latest = new Map<string, Moments>()
   const groups: Moments[] = []
@@ -33,7 +34,7 @@ export function timelineRows(all: readonly Moment[], stacks: ReadonlySet<string>
   return groups.map((group) => rowOf(group, stacks)).sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
 }
 
-/** The stack or service that a moment is about; null where it stands for itself. */
+/** The stack or service to group an entry by, or null if it is never grouped. */
 function subjectOf(moment: Moment, stacks: ReadonlySet<string>): string | null {
   if (moment.kind === 'deed') {
     const { what, target } = moment.entry
@@ -53,7 +54,7 @@ function stackOf(name: string, stacks: ReadonlySet<string>): string | null {
 
 const updateState = ({ attributes }: SwarmEvent): string | undefined => attributes['updatestate.new']
 
-/** What is done from here begins a row; so does a second update of the same service. */
+/** A Swarmdeck action always starts a new row, and so does a second update of the same service. */
 function belongs(moment: Moment, group: Moments): boolean {
   if (moment.kind === 'deed') return false
   const own = group.flatMap((each) =>

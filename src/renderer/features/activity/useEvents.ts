@@ -1,4 +1,4 @@
-// Follows the events of a cluster while somebody looks: the recorded ones, then each as it comes.
+// Loads a cluster's recorded events, then follows new ones.
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -8,12 +8,15 @@ import { frameBatch } from '../../api/frameBatch.ts'
 import { mergeEvents } from './timeline.ts'
 
 export interface Events {
-  /** Newest first; null until the first answer. */
+  /** Newest first; null until the first response. */
   readonly events: readonly SwarmEvent[] | null
   readonly error: AppErrorData | null
 }
 
-/** @param limit how many past events to ask for; twice as many are kept @param name only of the object of this name */
+/**
+ * @param limit how many past events to request. Twice as many are kept.
+ * @param name limits the events to the object with this name
+ */
 export function useEvents(connectionId: string, limit: number, name?: string): Events {
   const { client, wire } = useApi()
   const [state, setState] = useState<Events>({ events: null, error: null })
@@ -22,7 +25,7 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
     const batch = frameBatch<SwarmEvent>((arrived) =>
       setState((before) => ({ events: mergeEvents(before.events ?? [], arrived, limit * 2), error: null })),
     )
-    // A stream of nothing says nothing: the past is asked for by itself, so that an empty one is known as such.
+    // Request past events separately, because a silent stream cannot distinguish "empty" from "still loading".
     const stop = new AbortController()
     client.cluster.events(asked, { signal: stop.signal }).then(
       (past) =>

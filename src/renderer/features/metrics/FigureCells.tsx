@@ -1,4 +1,4 @@
-// The cells of measured figures in tables. They follow the figures by themselves: the table stays as it is.
+// Table cells for metrics. Each subscribes to the metrics itself, so the table does not rerender.
 import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import type { MetricsHistory, NodeFigures, TasksOf } from '../../../shared/model/metrics.ts'
@@ -31,13 +31,13 @@ import classes from './FigureCells.module.css'
 
 interface OldProps {
   readonly figures: Figures
-  /** null: with the newest reading. */
+  /** Null means the time of the latest reading. */
   readonly at: string | null
   readonly title?: string | undefined
   readonly children: ReactNode
 }
 
-/** Grey with its age, once it is older than three readings. */
+/** A value older than three poll intervals is grayed out and shows its age. */
 function Figure({ figures, at, title, children }: OldProps) {
   const age = useFigureAge(figures, at)
   if (age === null) return <span title={title}>{children}</span>
@@ -52,11 +52,11 @@ function Figure({ figures, at, title, children }: OldProps) {
 export interface NodeShareProps {
   readonly nodeId: string
   readonly of: 'cpu' | 'memory' | 'disk'
-  /** With the last 15 minutes in front. */
+  /** Adds a sparkline of the last 15 minutes. */
   readonly trend?: boolean
 }
 
-/** A share of the node's CPU, memory or disk: bar, percent, for disks what is free. */
+/** A node's CPU, memory or disk usage as a bar and a percentage. Disks also show the free space. */
 export function NodeShare({ nodeId, of, trend = false }: NodeShareProps) {
   const figures = useFigures()
   const node = figures.nodes.get(nodeId)
@@ -103,7 +103,7 @@ const trendOf = ({ times, cpu, memory }: MetricsHistory, memoryTotal: number | n
     memory: percentOf(memory[0]?.values[index] ?? null, memoryTotal),
   }))
 
-/** Its last 15 minutes: what was recorded before somebody looked, then what came since. */
+/** A 15-minute sparkline that combines the recorded history with live readings. */
 function NodeTrend({ nodeId, of }: NodeTrendProps) {
   const figures = useFigures()
   const recorded = useQuery({
@@ -139,7 +139,7 @@ function shareTitle(node: NodeFigures, of: 'cpu' | 'memory' | 'disk'): string | 
   return used === null || total === null ? undefined : `${formatBytes(used)} of ${formatBytes(total)}`
 }
 
-/** What the node receives or sends, in MiB/s, or how long it is up. */
+/** A node's network traffic in MiB/s, or its uptime. */
 export function NodeNumber({
   nodeId,
   of,
@@ -167,7 +167,7 @@ export function ServicesLoad({
   of,
 }: {
   readonly ids: readonly string[]
-  /** Tasks that run by what the managers tell. */
+  /** The number of running tasks, according to the managers. */
   readonly running: number
   readonly of: LoadKind
 }) {
@@ -191,7 +191,7 @@ export function TaskLoad({
   of,
 }: {
   readonly task: Pick<Task, 'id' | 'nodeId' | 'phase'>
-  /** What it is shown as a part of. */
+  /** The service or node whose task metrics are subscribed to. */
   readonly tasksOf: TasksOf | null
   readonly of: LoadKind
 }) {
@@ -214,9 +214,9 @@ export function TaskLoad({
 interface LoadNumberProps {
   readonly figures: Figures
   readonly load: Load | null
-  /** Of its memory. */
+  /** The memory limit. */
   readonly limit?: number | null
-  /** Percent of the time, by its CPU limit. */
+  /** The percentage of time in which the CPU limit throttled the task. */
   readonly heldBack?: number
   readonly of: LoadKind
   readonly at: string | null
@@ -231,7 +231,7 @@ function LoadNumber({ figures, load, limit = null, heldBack = 0, of, at, why }: 
   const note = isPart
     ? `${load.measured} of ${load.running} tasks are measured`
     : of === 'cpu' && heldBack >= 1
-      ? `Its CPU limit holds it back ${formatPercent(heldBack)} of the time`
+      ? `Throttled by its CPU limit ${formatPercent(heldBack)} of the time`
       : undefined
   return (
     <Figure figures={figures} at={at} title={note}>
@@ -249,7 +249,7 @@ function LoadNumber({ figures, load, limit = null, heldBack = 0, of, at, why }: 
 export const loadValue = (load: Load, of: LoadKind): number | null =>
   of === 'cpu' ? load.cpuPercent : of === 'memory' ? load.memoryUsed : load.disk
 
-/** CPU and memory of a node with their last 15 minutes, side by side, for the map of nodes. */
+/** CPU and memory with 15-minute sparklines, for the node map. */
 export function NodeGauges({ nodeId }: { readonly nodeId: string }) {
   const figures = useFigures()
   const node = figures.nodes.get(nodeId)

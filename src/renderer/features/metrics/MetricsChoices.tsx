@@ -1,5 +1,4 @@
-// What the charts show: how far back, and the whole or its parts. Stands at the right end of a row of tabs; kept in the
-// page's address.
+// Chart controls for the time range and the breakdown. They sit at the end of a tab row and are stored in the URL.
 import { SegmentedControl } from '@mantine/core'
 import { useSearchParams } from 'react-router'
 import { metricsRange, type MetricsRange, type MetricsSubject } from '../../../shared/model/metrics.ts'
@@ -22,7 +21,7 @@ export function useMetricsRange(): readonly [MetricsRange, (range: string) => vo
 
 export type MetricsLines = 'each' | 'sum' | 'node'
 
-/** One line for all, for each part, or for each node. Of a node that is what matters first, of services their tasks. */
+/** Defaults to the total for a node, and to the breakdown for a service or stack. */
 export function useMetricsLines(
   kind: MetricsSubject['kind'],
 ): readonly [MetricsLines, (lines: string) => void] {
@@ -51,7 +50,7 @@ const partWords = { node: 'Each task', service: 'Each task', stack: 'Each servic
 
 export interface MetricsChoicesProps {
   readonly kind: MetricsSubject['kind']
-  /** There are no parts to choose, as of a single task. */
+  /** Hides the breakdown control, such as for a single task. */
   readonly isOneLine?: boolean
 }
 

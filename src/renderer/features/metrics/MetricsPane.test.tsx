@@ -1,4 +1,3 @@
-// The charts of a node: one cross-hair that the arrow keys move, a span to zoom into, what was not recorded, words for all.
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -27,30 +26,30 @@ const draw = (answer: () => unknown) =>
 const valueOf = (name: string): string | null =>
   screen.getByRole('slider', { name }).getAttribute('aria-valuetext')
 
-it('moves one cross-hair through all charts, zooms into a span and goes back', async () => {
+it('moves a shared crosshair, zooms into a range and zooms out', async () => {
   const user = userEvent.setup()
   draw(() => history)
   const cpu = await screen.findByRole('slider', { name: 'CPU of node4 over time' })
-  expect(valueOf('CPU of node4 over time')).toBe('14:09: 95 %')
+  expect(valueOf('CPU of node4 over time')).toBe('14:09: 95%')
   cpu.focus()
   await user.keyboard('{ArrowLeft}{ArrowLeft}')
-  expect(valueOf('CPU of node4 over time')).toBe('14:07: 80 %')
+  expect(valueOf('CPU of node4 over time')).toBe('14:07: 80%')
   expect(valueOf('Memory of node4 over time')).toBe('14:07: 1 GiB')
 
   await user.keyboard('{Shift>}{ArrowLeft}{ArrowLeft}{/Shift}{Enter}')
   expect(screen.getByText(/^14:05 to 14:07/)).toBeVisible()
   await user.keyboard('{Home}')
-  expect(valueOf('CPU of node4 over time')).toBe('14:05: 60 %')
+  expect(valueOf('CPU of node4 over time')).toBe('14:05: 60%')
   await user.keyboard('{Escape}')
   expect(screen.queryByText(/^14:05 to 14:07/)).toBeNull()
   await user.keyboard('{Home}')
-  expect(valueOf('CPU of node4 over time')).toBe('14:00: 10 %')
+  expect(valueOf('CPU of node4 over time')).toBe('14:00: 10%')
 })
 
-it('says in words what the lines show, what happened and what is missing', async () => {
+it('provides a text summary of the series, markers and gaps', async () => {
   draw(() => history)
   const cpu = await screen.findByRole('region', { name: 'CPU' })
-  expect(within(cpu).getByRole('row', { name: /^CPU/ }).textContent).toBe('CPU95 %10 %61 %95 %')
+  expect(within(cpu).getByRole('row', { name: /^CPU/ }).textContent).toBe('CPU95%10%61%95%')
   const notes = within(cpu)
     .getAllByRole('listitem')
     .map((item) => item.textContent)
@@ -58,7 +57,7 @@ it('says in words what the lines show, what happened and what is missing', async
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('leads from a mark to the history of the service, at that change', async () => {
+it('links a marker to that change in the service history', async () => {
   const user = userEvent.setup()
   const { path } = drawCluster(
     <MetricsPane subject={{ kind: 'service', id: 's1' }} name="web.2" line="web.1" />,
@@ -76,15 +75,15 @@ it('leads from a mark to the history of the service, at that change', async () =
   expect(path()).toBe('/c/c1/services/web/history')
 })
 
-it('calls a sum a sum where tasks are not recorded one by one', async () => {
+it('labels the chart as a total if there is no per-task history', async () => {
   drawCluster(<MetricsPane subject={{ kind: 'service', id: 's1' }} name="web" />, {
     answers: { 'metrics.history': () => ({ ...history, cpu: history.cpu.slice(0, 1) }) },
   })
-  expect(await screen.findByRole('region', { name: 'CPU' })).toHaveTextContent('cores in all')
+  expect(await screen.findByRole('region', { name: 'CPU' })).toHaveTextContent('cores total')
   expect(screen.getByText(/Only the sum is recorded/)).toBeVisible()
 })
 
-it('says so where nothing was recorded yet', async () => {
+it('shows an empty state if nothing was recorded yet', async () => {
   draw(() => sampleHistory({ times: [start], cpu: [{ name: '', values: [null] }] }))
   expect(await screen.findByRole('heading', { name: 'Nothing recorded yet' })).toBeVisible()
 })

@@ -1,4 +1,4 @@
-// The Metrics tab of a node, service or stack: CPU, memory, disk and network over time, under one cross-hair.
+// The Metrics tab of a node, service or stack: CPU, memory, disk and network over time, with a shared crosshair.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useCallback, useMemo, useState } from 'react'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
@@ -35,11 +35,11 @@ export interface MetricsPaneProps {
   readonly subject: MetricsSubject
   /** As in `node3`. */
   readonly name: string
-  /** Bytes of a node's memory. */
+  /** The node's total memory in bytes. */
   readonly memoryTotal?: number
-  /** Only the line of this name, as of one task among those of its service. */
+  /** Shows only the series with this name, such as one task of a service. */
   readonly line?: string
-  /** All that is known of a service's tasks, ended ones too. */
+  /** All of a service's tasks, including stopped tasks. */
   readonly tasks?: readonly Task[] | null
 }
 
@@ -57,26 +57,26 @@ export function MetricsPane(props: MetricsPaneProps) {
     [history.data, line],
   )
   if (shown === undefined) {
-    if (history.error === null) return <LoadingRows label={`Reading figures of ${name}`} />
+    if (history.error === null) return <LoadingRows label={`Loading metrics for ${name}`} />
     return (
       <LoadError
         error={history.error}
-        errorTitle={`Figures of ${name} could not be read.`}
+        errorTitle={`Could not load the metrics for ${name}.`}
         onRetry={() => void history.refetch()}
       />
     )
   }
-  // Tasks that end within a second are never measured.
+  // Tasks that exit within a second are never measured.
   if (!hasValues(shown) && shown.exits.list.length === 0) {
     return (
       <EmptyState title="Nothing recorded yet">
         {subject.kind === 'node' && figures.missing.has(subject.id)
           ? whyNotNode(subject.id, figures)
-          : 'Swarmdeck records figures while it runs. The first ones appear within half a minute.'}
+          : 'Swarmdeck records metrics while it is running. The first values appear within 30 seconds.'}
       </EmptyState>
     )
   }
-  // Another range begins with everything in sight.
+  // The key resets the zoom when the range changes.
   return <Charts key={range} {...props} history={shown} />
 }
 
@@ -102,7 +102,7 @@ function Charts({
   const other = useOtherProgram()
   const [zooms, setZooms] = useState<readonly Span[]>([])
   const [lines] = useMetricsLines(subject.kind)
-  // The tasks of a large swarm are not recorded one by one.
+  // A large swarm has no per-task history.
   const hasParts = [...history.cpu, ...history.memory].some((series) => series.name !== '')
   const isSum = (lines === 'sum' || !hasParts) && line === undefined
   const isByNode = lines === 'node' && hasParts && line === undefined
@@ -132,7 +132,7 @@ function Charts({
         isByNode,
         memoryTotal: memoryTotal ?? null,
         diskTotal,
-        // The network is counted for whole services.
+        // Network traffic is recorded per service, not per task.
       }).filter(({ id }) => line === undefined || id !== 'network'),
       ...(tasks === null ? [] : [restartsView(shown.exits, tasks, shown.times[0] ?? 0)]),
     ],
@@ -184,7 +184,7 @@ function Charts({
               <h2>{chart.title}</h2>
               <span className={classes.note}>
                 {chart.note}
-                {chart.band !== null && '; grey: the others'}
+                {chart.band !== null && '; gray: all others'}
               </span>
               <span className={classes.now}>{nowText(chart)}</span>
             </header>
@@ -194,9 +194,9 @@ function Charts({
               {...chart}
               ticks={ticks}
               marks={marks}
-              // All charts have the same: the Tab key stops at them once.
+              // All charts have the same markers, so only the first makes them tab stops.
               hasMarkStops={index === 0}
-              // The latest ones are known from Swarm, whether Swarmdeck ran or not.
+              // Recent restarts come from Swarm, so they are known even if Swarmdeck was not running.
               gaps={chart.id === 'restarts' ? none : gaps}
               cursor={cursor}
               onCursor={setCursor}
@@ -222,7 +222,7 @@ function Charts({
       </div>
       <p className={classes.kept}>
         {span === undefined ? (
-          `Figures are recorded while Swarmdeck runs${other === null ? '' : `, now by ${other} on this machine`}.`
+          `Metrics are recorded while Swarmdeck is running${other === null ? '' : `, currently by ${other} on this computer`}.`
         ) : (
           <>
             {timeText(first, last)} to {timeText(last, last)}{' '}
@@ -234,7 +234,7 @@ function Charts({
         {isSum &&
           lines !== 'sum' &&
           hasValues(history) &&
-          ' Only the sum is recorded for this span, as always in a large swarm.'}
+          ' Only the sum is recorded for this period. Large swarms have no per-task history.'}
       </p>
     </div>
   )
@@ -242,13 +242,13 @@ function Charts({
 
 const timeText = (at: number, beside: number): string => spanTime(at, beside).replace(/:\d\d$/, '')
 
-/** The newest values, as in `2.4 cores in all` or `25 GiB of 32 GiB`. */
+/** The newest values, as in `2.4 cores total` or `25 GiB of 32 GiB`. */
 function nowText(chart: ChartView): string {
   if (chart.id === 'restarts') return `${chart.failed} failed`
   const total = chart.total?.at(-1) ?? null
   if (chart.total !== null) {
     if (total === null) return ''
-    if (chart.lines.length > 1) return `${chart.format(total)} in all`
+    if (chart.lines.length > 1) return `${chart.format(total)} total`
     if (chart.capacity !== null && chart.id !== 'cpu')
       return `${chart.format(total)} of ${chart.format(chart.capacity)}`
     return chart.format(total)
@@ -274,14 +274,14 @@ interface ValuesProps {
   readonly chart: ChartView
   readonly index: number
   readonly time: string
-  /** What happened about then. */
+  /** Events near the cursor. */
   readonly events: readonly ChartDot[]
   readonly nodeOfTask: ReadonlyMap<string, string>
 }
 
 const mostParts = 5
 
-/** What the lines are at the cross-hair, the highest first; under a whole, what most of it is. */
+/** The values at the crosshair, highest first. A total also lists its largest contributors. */
 function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
   const at = <Line extends { readonly values: ChartLine['values'] }>(lines: readonly Line[]) =>
     lines
@@ -334,7 +334,7 @@ interface SummaryProps {
   readonly marks: readonly { readonly at: number; readonly text: string }[]
 }
 
-/** The chart in words, for screen readers. */
+/** A text version of the chart, for screen readers. */
 function Summary({ chart, gaps, marks }: SummaryProps) {
   const format = (value: number | null = null) => (value === null ? 'not recorded' : chart.format(value))
   return (
@@ -345,7 +345,7 @@ function Summary({ chart, gaps, marks }: SummaryProps) {
         rowId={({ name }) => name}
         columns={[
           { label: 'Line', isRowHeader: true, render: ({ name }) => name || chart.title },
-          { label: 'Newest', render: ({ spread }) => format(spread?.last) },
+          { label: 'Latest', render: ({ spread }) => format(spread?.last) },
           { label: 'Lowest', render: ({ spread }) => format(spread?.lowest) },
           { label: 'Average', render: ({ spread }) => format(spread?.mean) },
           { label: 'Highest', render: ({ spread }) => format(spread?.highest) },

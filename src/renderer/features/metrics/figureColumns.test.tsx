@@ -1,4 +1,3 @@
-// Measured figures in tables: what is there, what cannot be told and why, what is old, and what a service's tasks add up to.
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -22,7 +21,7 @@ const cellsOf = async (name: string): Promise<readonly (string | null)[]> => {
 }
 const watching = (figures: ClusterFigures) => ({ 'metrics.watch': () => [figures] })
 
-it('shows the figures of a node, says why one has none, and how old old ones are', async () => {
+it('shows node metrics, the reason for missing values and the age of stale values', async () => {
   const old = new Date(Date.now() - 130_000).toISOString()
   const figures = sampleFigures({
     at: now(),
@@ -43,10 +42,10 @@ it('shows the figures of a node, says why one has none, and how old old ones are
     ],
   })
   drawCluster(<NodesPage />, { answers: watching(figures) })
-  await screen.findByText('31 %')
+  await screen.findByText('31%')
   const well = await cellsOf('node1')
-  expect(well).toEqual(expect.arrayContaining(['31 %', '44 %', '52 %46 GiB', '4.2', '6.1', '41 d']))
-  expect((await cellsOf('node2')).some((text) => text?.includes('2 min') && text.includes('57 %'))).toBe(true)
+  expect(well).toEqual(expect.arrayContaining(['31%', '44%', '52%46 GiB', '4.2', '6.1', '41 d']))
+  expect((await cellsOf('node2')).some((text) => text?.includes('2 min') && text.includes('57%'))).toBe(true)
 
   const row = await screen.findByRole('row', { name: /node3/ })
   const [dash] = within(row).getAllByRole('button', { name: /^Not known: node3 does not answer/ })
@@ -55,14 +54,14 @@ it('shows the figures of a node, says why one has none, and how old old ones are
   expect(await screen.findByRole('tooltip')).toHaveTextContent('node3 does not answer. Check its cable.')
 })
 
-it('does not call figures old where a large cluster is read that seldom', async () => {
+it('does not mark metrics as stale if a large cluster is polled slowly', async () => {
   const nodes = [sampleNodeFigures({ nodeId: 'n1', at: new Date(Date.now() - 130_000).toISOString() })]
   drawCluster(<NodesPage />, { answers: watching(sampleFigures({ at: now(), paceMs: 50_000, nodes })) })
-  await screen.findByText('31 %')
-  expect(await cellsOf('node1')).toContain('31 %')
+  await screen.findByText('31%')
+  expect(await cellsOf('node1')).toContain('31%')
 })
 
-it('sorts services by what their tasks use, those without figures last', async () => {
+it('sorts services by usage, with unmeasured services last', async () => {
   const services = ['web', 'api', 'db'].map((name) => service({ id: name, name, running: 2 }))
   const figures = sampleFigures({
     at: now(),

@@ -1,4 +1,4 @@
-// The columns of measured figures, the same in every table. They sort by `settled`, which is renewed every 10 s at most.
+// Metric columns shared by all tables. They sort by `settled`, which updates at most every 10 s.
 import type { ReactNode } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -38,7 +38,7 @@ function loadColumns<Row>({ cell, load, memoryWidth, settled }: LoadColumns<Row>
   ]
 }
 
-/** For services, and for stacks as the sum of theirs. */
+/** For services and stacks. A stack shows the sum of its services. */
 export const servicesLoadColumns = <Row,>(
   servicesOf: (row: Row) => readonly Pick<Service, 'id' | 'running'>[],
   settled: SettledFigures,
@@ -74,7 +74,7 @@ export const taskLoadColumns = (settled: SettledFigures, of: TasksOf | null): re
     cell: (task, kind) => <TaskLoad task={task} tasksOf={of} of={kind} />,
   })
 
-/** CPU, memory and disk of nodes, what they send and receive, and how long they are up. */
+/** CPU, memory, disk, network traffic and uptime. */
 export function nodeFigureColumns<Row>(
   nodeOf: (row: Row) => Pick<SwarmNode, 'id'>,
   settled: SettledFigures,

@@ -1,21 +1,20 @@
-// Measured figures as they stand in tables, and why one is not there.
+// Formats metrics for tables, and explains missing values.
 import type { NodeFigures, ServiceFigures, TaskFigures } from '../../../shared/model/metrics.ts'
 import type { Figures } from '../../api/figures.ts'
 import { percentOf } from '../../api/figuresStore.ts'
 
-/** Where a bar turns amber while no alert rule watches that figure. */
+/** The percentage at which a bar turns amber if no alert rule covers the metric. */
 export const usualWarnAt = { cpu: 90, memory: 90, disk: 85 } as const
 
-/** `63 %`. */
-export const formatPercent = (percent: number): string => `${Math.round(percent)} %`
+export const formatPercent = (percent: number): string => `${Math.round(percent)}%`
 
-/** Percent as docker stats counts them, in cores: `0.61`, `12.3`. */
+/** Converts a `docker stats` percentage to cores: `0.61`, `12.3`. */
 export const formatLoad = (cpuPercent: number): string => {
   const cores = cpuPercent / 100
   return cores < 10 ? cores.toFixed(2) : cores.toFixed(1)
 }
 
-/** Bytes a second in MiB/s, without the unit: `24`, `4.2`, `0.03`. */
+/** Converts to MiB/s, without the unit: `24`, `4.2`, `0.03`. */
 export function formatRate(bytesPerSecond: number): string {
   const mib = bytesPerSecond / 2 ** 20
   if (mib >= 10) return String(Math.round(mib))
@@ -25,7 +24,7 @@ export function formatRate(bytesPerSecond: number): string {
 
 type Running = Pick<ServiceFigures, 'cpuPercent' | 'memoryUsed' | 'diskRead' | 'diskWrite'>
 
-/** 0 to 100 of what the node has. */
+/** Usage from 0 to 100. */
 export function nodePercent(node: NodeFigures, of: 'cpu' | 'memory' | 'disk'): number | null {
   if (of === 'cpu') return node.cpuPercent
   return of === 'memory'
@@ -33,21 +32,21 @@ export function nodePercent(node: NodeFigures, of: 'cpu' | 'memory' | 'disk'): n
     : percentOf(node.diskUsed, node.diskTotal)
 }
 
-/** What the columns of services, stacks and tasks show. */
+/** The resource usage of a service, stack or task. */
 export interface Load {
   /** 100 is one core. */
   readonly cpuPercent: number | null
   readonly memoryUsed: number | null
-  /** Read and written, bytes a second. */
+  /** Reads plus writes, in bytes per second. */
   readonly disk: number | null
-  /** Tasks in these sums, of those that run. */
+  /** How many of the running tasks the sums include. */
   readonly measured: number
   readonly running: number
 }
 
 export const loadOfTask = (task: TaskFigures): Load => ({ ...loadOf([task]), measured: 1, running: 1 })
 
-/** One for a service; their sum for a stack. Null where none is measured. */
+/** The sum over the services. Null if no task is measured. */
 export function loadOfServices(ids: readonly string[], figures: Figures): Load | null {
   const found = ids.flatMap((id) => figures.services.get(id) ?? [])
   const measured = found.reduce((sum, each) => sum + each.measured, 0)
@@ -63,22 +62,22 @@ function loadOf(all: readonly Running[]): Pick<Load, 'cpuPercent' | 'memoryUsed'
   }
 }
 
-/** What is known of them added up; null where nothing is. */
+/** Ignores null values. Null if all are null. */
 function sum(values: readonly (number | null)[]): number | null {
   const known = values.filter((value) => value !== null)
   return known.length === 0 ? null : known.reduce((total, value) => total + value, 0)
 }
 
-/** Why there is no figure of a node, or only some. */
 export function whyNotNode(nodeId: string, figures: Figures): string {
   const error = figures.missing.get(nodeId)
   if (error !== undefined) return `${error.message} ${error.hint}`
-  return whyNotYet(figures) ?? 'Docker does not report this here. Nodes reached over SSH show it.'
+  return (
+    whyNotYet(figures) ?? 'Docker does not report this metric. It is available for nodes connected over SSH.'
+  )
 }
 
-/** Why there is no figure of a task that runs, or of the tasks of a service. */
 export function whyNotRunning(running: number, nodeIds: readonly string[], figures: Figures): string {
-  if (running === 0) return 'Nothing runs here now.'
+  if (running === 0) return 'No tasks are running.'
   const error = nodeIds.map((id) => figures.missing.get(id)).find((each) => each !== undefined)
   if (error !== undefined) return `${error.message} ${error.hint}`
   return whyNotYet(figures) ?? 'Not measured yet.'

@@ -1,4 +1,3 @@
-// What the charts of a history show.
 import { describe, expect, it } from 'vitest'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
 import { sampleHistory } from '../../../testing/shared/metricsSamples.ts'
@@ -22,7 +21,7 @@ const chart = (id: string, history: Partial<MetricsHistory>, part: Partial<Chart
 
 describe('a service', () => {
   const bounds = { cpuLimit: 100, cpuReserved: 25, memoryLimit: null, memoryReserved: null }
-  it('has a line for each task in the colour of its slot, under the limit of one', () => {
+  it('has a line per task in the color of its slot, and shows the per-task limit', () => {
     const cpu = [line('', 90, 100), line('api.2', 60, 70), line('api.1', 30, 30)]
     const view = chart('cpu', { cpu, bounds })
     expect(view.lines.map(({ name, short, colour }) => [name, short, colour])).toEqual([
@@ -33,12 +32,12 @@ describe('a service', () => {
     expect(view.scale.map((each) => each.text)).toEqual(['1', '0.5'])
     expect(view.top).toBeGreaterThan(100)
   })
-  it('is one line without the bounds of a task when summed', () => {
+  it('has one line and no per-task limits when summed', () => {
     const view = chart('cpu', { cpu: [line('', 90), line('api.1', 90)], bounds }, { isSum: true })
     expect(view.lines.map((each) => [...each.values])).toEqual([[90]])
     expect(view.bounds).toEqual([])
   })
-  it('has a line for each node instead, without the bounds of a task', () => {
+  it('has a line per node and no per-task limits when grouped by node', () => {
     const byNode = { cpu: [line('eu-node1', 60), line('eu-node2', 30)], memory: [] }
     const view = chart('cpu', { cpu: [line('', 90), line('api.1', 90)], byNode, bounds }, { isByNode: true })
     expect(view.lines.map(({ name, short }) => [name, short])).toEqual([
@@ -47,7 +46,7 @@ describe('a service', () => {
     ])
     expect([view.total, view.bounds, view.note]).toEqual([[90], [], 'cores per node'])
   })
-  it('shows the five biggest of many tasks, and from where to where the others go', () => {
+  it('shows the five largest of many tasks, and a band for the others', () => {
     const parts = [9, 8, 7, 6, 5, 4, 3].map((value, index) => line(`api.${index + 1}`, value, null))
     const view = chart('memory', { memory: [line('', 42, null), ...parts] })
     expect(view.lines).toHaveLength(5)
@@ -63,14 +62,14 @@ it('names the service of each task on a node', () => {
   ])
 })
 
-it('shows a node on the scale of what it has', () => {
+it("scales a node's charts to its capacity", () => {
   const gib = 2 ** 30
   const history = { memory: [line('', 4 * gib)], disk: [line('', 50 * gib)] }
   const part = { kind: 'node', isSum: true, memoryTotal: 16 * gib, diskTotal: 96 * gib } as const
   expect([chart('memory', history, part).top, chart('disk', history, part).top]).toEqual([16 * gib, 96 * gib])
 })
 
-it('shows when tasks failed and when they were replaced, not what was before', () => {
+it('shows failed and replaced tasks within the time range', () => {
   const at = (minute: number): string => new Date(minute * 60_000).toISOString()
   const recorded = {
     at: 6 * 60_000,
@@ -96,11 +95,11 @@ it('shows when tasks failed and when they were replaced, not what was before', (
     [8, false],
     [10, true],
   ])
-  expect(view.failed, 'all of them, though not each is listed').toBe(41)
+  expect(view.failed, 'includes exits that are not listed individually').toBe(41)
   expect(view.scale.map((each) => each.text)).toEqual(['.1', '.2'])
 })
 
-it('cuts a history to what is zoomed in on', () => {
+it('trims the history to the zoomed range', () => {
   const history = sampleHistory({ times: [0, 10, 20, 30], cpu: [line('', 1, 2, 3, 4)] })
   expect(historyBetween(history, 9, 21)).toMatchObject({ times: [10, 20], cpu: [{ values: [2, 3] }] })
 })

@@ -1,4 +1,4 @@
-// What the charts of a node, service or stack show, made from its history. Pure: drawing is for MetricsPane.
+// Builds chart data from the history of a node, service or stack. MetricsPane renders it.
 import { byName } from '../../../shared/text/byName.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -19,44 +19,44 @@ export interface ChartView extends Pick<
   readonly title: string
   readonly note: string
   readonly format: (value: number) => string
-  /** What the whole is made of, the biggest first. */
+  /** Largest first. */
   readonly parts: readonly Series[]
-  /** Null where a sum says nothing. */
+  /** Null if a sum is not meaningful. */
   readonly total: Values | null
-  /** What that can grow to. */
+  /** The maximum possible total. */
   readonly capacity: number | null
-  /** How many tasks ended unasked. */
+  /** The number of unexpected task exits. */
   readonly failed: number
 }
 
 export interface ChartsInput {
   readonly history: MetricsHistory
   readonly kind: MetricsSubject['kind']
-  /** One line for the whole instead of one for each part. */
+  /** Shows the total instead of the breakdown. */
   readonly isSum: boolean
-  /** Of a service: a line for each node instead. */
+  /** Breaks a service down by node instead of by task. */
   readonly isByNode?: boolean
-  /** Bytes of a node's memory and disk; null where they are not known. */
+  /** A node's memory and disk size in bytes. Null if unknown. */
   readonly memoryTotal: number | null
   readonly diskTotal: number | null
 }
 
-/** One line among several, with the bounds and marks of all. */
+/** Selects one series, and keeps the limits and markers. */
 export function onlyLine(history: MetricsHistory, name: string): MetricsHistory {
   const pick = <Line extends { readonly name: string }>(lines: readonly Line[]): Line[] =>
     lines.filter((line) => line.name === name)
   return { ...history, cpu: pick(history.cpu), memory: pick(history.memory), disk: [], network: [] }
 }
 
-/** Above that, the highest ones and a band for the others. */
+/** With more series, only the largest are drawn, and a band shows the range of the others. */
 const mostLines = 6
 
 export function chartViews(input: ChartsInput): readonly ChartView[] {
   const { history, kind, isSum, isByNode = false } = input
   const { cpuLimit, cpuReserved, memoryLimit, memoryReserved } = history.bounds
   const each = isByNode ? 'per node' : kind === 'stack' ? 'per service' : 'per task'
-  const note = isSum ? 'in all' : each
-  // Bounds are those of one task.
+  const note = isSum ? 'total' : each
+  // Limits and reservations apply per task.
   const withBounds = kind === 'service' && !isSum && !isByNode
   const cores = (value: number): string => `${formatLoad(value)} cores`
   const lines = (of: 'cpu' | 'memory') =>
@@ -87,7 +87,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
           note: `cores ${note}`,
           ...cpu,
           format: cores,
-          // The note says what it counts.
+          // The note already gives the unit.
           scaleText: (value) => String(Number((value / 100).toPrecision(3))),
           round: (highest) => roundTop(highest / 100) * 100,
           bounds: withBounds ? boundsOf(cpuLimit, cpuReserved, cores) : [],
@@ -107,7 +107,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
           view({
             id: 'disk' as const,
             title: 'Disk',
-            note: "in use where Docker's data is",
+            note: "used on Docker's data disk",
             ...linesOf(history.disk, true, 'chart-3'),
             format: formatBytes,
             round: roundBytesTop,
@@ -136,7 +136,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
 interface Drawn extends Pick<ChartView, 'lines' | 'band' | 'parts' | 'total'> {}
 
 interface ViewInput extends Drawn, Pick<ChartView, 'id' | 'title' | 'note' | 'format'> {
-  /** The end of a scale that holds the highest value. */
+  /** Rounds the highest value up to the top of the scale. */
   readonly round?: (highest: number) => number
   readonly scaleText?: (value: number) => string
   readonly capacity?: number | null
@@ -168,7 +168,7 @@ function boundsOf(
 
 type Series = MetricsHistory['cpu'][number]
 
-/** The whole in `colour`, or its parts, each in its own. */
+/** The total in the given color, or the breakdown with one color per series. */
 function linesOf(all: readonly Series[], isSum: boolean, colour: Role, bySlot = false): Drawn {
   const parts = all.filter((series) => series.name !== '')
   const total = all.find((series) => series.name === '')?.values ?? null
@@ -197,7 +197,7 @@ function linesOf(all: readonly Series[], isSum: boolean, colour: Role, bySlot = 
 
 const lineColours = ['chart-1', 'chart-2', 'chart-3', 'chart-4', 'chart-5', 'chart-6'] as const
 
-/** Among those of one service, a task's name and colour go by its slot, as in Logs; else by its place. */
+/** Within a service, a task's label and color follow its slot, as in Logs. Otherwise they follow its index. */
 function look(name: string, index: number, bySlot: boolean): Pick<ChartLine, 'short' | 'colour' | 'dashed'> {
   const slot = bySlot ? /\.(\d+)$/.exec(name)?.[1] : undefined
   const place = slot === undefined ? index : Number(slot) - 1
@@ -208,7 +208,7 @@ function look(name: string, index: number, bySlot: boolean): Pick<ChartLine, 'sh
   }
 }
 
-/** All lines made one, reading by reading; null only where none has a value. */
+/** Combines the series point by point. A point is null only if it is null in all of them. */
 function foldAll(all: readonly Values[], fold: (a: number, b: number) => number): Values {
   return (all[0] ?? []).map((_, index) =>
     all.reduce<number | null>((result, values) => {
@@ -244,8 +244,9 @@ export function historyBetween(history: MetricsHistory, from: number, to: number
 const mostReplicas = 8
 
 /**
- * When tasks of a service ended, a row each replica: those that ended unasked first, where there is no room for all.
- * @param exits what was recorded @param tasks what Swarm still knows: tasks that were replaced, and the very last failures
+ * Plots task exits with one row per replica. If not all replicas fit, those with the most failures are shown.
+ * @param exits the recorded exits
+ * @param tasks Swarm's task history, which adds replaced tasks and failures that are not recorded yet
  */
 export function restartsView(
   exits: MetricsHistory['exits'],
@@ -270,7 +271,7 @@ export function restartsView(
     .toSorted((a, b) => badEnds(b) - badEnds(a) || byName(a, b))
     .slice(0, mostReplicas)
     .toSorted(byName)
-  // The first one on top.
+  // The first replica goes in the top row.
   const placeOf = (name: string): number => names.length - names.indexOf(name) - 0.5
   return {
     id: 'restarts',
@@ -294,7 +295,7 @@ export function restartsView(
   }
 }
 
-/** What a mark is called in a chart: the version, where it names one. */
+/** A marker's short label: the image tag, if the text has one. */
 export function markLabel(text: string): string {
   const tag = /:([\w][\w.-]*)(?:@\S+)?$/.exec(text)?.[1]
   return tag ?? text.replace(/ replicas?$/, '')

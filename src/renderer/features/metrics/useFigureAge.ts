@@ -1,20 +1,19 @@
-// How old a figure is, where that is worth saying.
 import type { Figures } from '../../api/figures.ts'
 import { formatSeconds } from '../../ui/format.ts'
 import { useAtNow } from '../../ui/useNow.ts'
 
 /**
- * `2 min 5 s`; null while it is one of the last three readings.
- * @param at when it was read, by the program's clock; null: with the newest reading
+ * The formatted age of a stale value. Null if it is at most three poll intervals old.
+ * @param at the time of the reading by the server's clock, or null for the latest reading
  */
 export function useFigureAge(figures: Figures, at: string | null): string | null {
   const read = at === null ? figures.at : Date.parse(at)
-  // The clocks of the program and of this page may differ; what counts is how long ago the newest reading arrived.
+  // The server's clock may differ from the browser's, so measure from when the latest reading arrived.
   const here = read === null || figures.at === null ? null : figures.receivedAt - (figures.at - read)
   return useAtNow((now) =>
     here === null || now - here <= 3 * figures.paceMs ? null : formatSeconds(rounded(now - here)),
   )
 }
 
-/** Whole seconds, above a minute whole minutes, so that the page does not tick with every old figure. */
+/** Whole seconds, or whole minutes after the first minute, so that stale values do not rerender every second. */
 const rounded = (ms: number): number => (ms < 60_000 ? Math.floor(ms / 1000) : Math.floor(ms / 60_000) * 60)

@@ -1,4 +1,4 @@
-// Where the figures of a node turn amber: where an alert rule would fire.
+// A node's metrics turn amber at the threshold at which an alert rule would fire.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import type { AlertRule } from '../../../shared/model/alert.ts'
@@ -15,7 +15,7 @@ export function useWarnAt(nodeId: string): Limits {
   return useMemo(() => warnAtOf(rules ?? [], name), [rules, name])
 }
 
-/** The lowest limit of each figure that is watched on this node, else the usual one. */
+/** For each metric, the lowest threshold of the rules that cover this node, or else the default. */
 export function warnAtOf(rules: readonly AlertRule[], name: string | undefined): Limits {
   const watched = rules.filter(
     ({ on, only }) => on && (only.length === 0 || (name !== undefined && only.includes(name))),

@@ -1,4 +1,4 @@
-// Every operation of this run of the program, with its log, command and way back.
+// Lists the operations since Swarmdeck started, each with its log, commands and undo.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
@@ -66,7 +66,7 @@ export function OperationList({ operations, onCleared }: OperationListProps) {
 
 interface OperationRowProps {
   readonly operation: Operation
-  /** null where the connection was removed meanwhile. */
+  /** Null if the connection has been removed. */
   readonly cluster: string | null
 }
 
@@ -78,7 +78,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
   const { undo, error, commands, log } = operation
   const isRunning = operation.state === 'running'
   const again = againOf(operation)
-  const goOn = operation.state === 'failed' ? 'Try again' : 'Go on'
+  const goOn = operation.state === 'failed' ? 'Try again' : 'Continue'
   const isStop = operation.ending === 'stop'
   const [isStopping, setStopping] = useState(false)
   const leave = () => {
@@ -173,8 +173,8 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
           {isRunning && operation.action.kind !== 'service.exec' && (
             <span className={classes.faint}>
               {isStop
-                ? 'Stopping leaves out what has not begun; what was done for the time being is put back.'
-                : 'Stopping to follow changes nothing: it goes on in the cluster.'}
+                ? 'Stopping skips the remaining steps and reverts temporary changes.'
+                : 'If you stop following, the change still continues in the cluster.'}
             </span>
           )}
         </div>
@@ -183,11 +183,11 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
   )
 }
 
-/** Where there are several, they say more than the one clause. */
+/** A running multi-step operation starts expanded, because its steps are more informative than its summary. */
 const hasStepsToShow = ({ state, steps }: Operation): boolean => state === 'running' && steps.length > 1
 
 function targetAddress({ connectionId, target, action }: Operation): string {
-  // Its page shows each machine; once it is done, it leads on to the cluster.
+  // The setup page shows each server's progress, and links to the cluster when it is done.
   if (action.kind === 'swarm.addMachines' || action.kind === 'swarm.removeMachines')
     return address.setup(action.setup)
   switch (target.kind) {

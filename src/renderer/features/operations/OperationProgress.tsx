@@ -1,4 +1,4 @@
-// How far an operation has come: n of m, as segments up to 12, above as one fill.
+// An operation's progress bar. It is segmented up to a total of 12, and continuous above that.
 import type { Operation } from '../../../shared/model/operation.ts'
 import { formatCount } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'

@@ -1,4 +1,3 @@
-// An operation of several steps in the opened tray: what is done, what waits, and stopping it.
 import { MantineProvider } from '@mantine/core'
 import { render, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
@@ -38,7 +37,7 @@ async function* silence(): AsyncIterable<never> {
 
 function show(shown: Operation, detach: () => Promise<unknown> = () => Promise.resolve({})) {
   const stop = vi.fn(detach)
-  // The list calls only these; a whole client would hide that.
+  // A partial client shows that the list calls only these methods.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
     connections: { watch: silence },
@@ -57,7 +56,7 @@ function show(shown: Operation, detach: () => Promise<unknown> = () => Promise.r
   return { stop }
 }
 
-test('the steps stand open while they are taken, the present one marked', () => {
+test('shows the steps of a running operation and marks the current step', () => {
   show(operation())
   const steps = screen.getByRole('list', { name: 'Steps of Draining node3' })
   const items = within(steps).getAllByRole('listitem')
@@ -70,11 +69,11 @@ test('the steps stand open while they are taken, the present one marked', () => 
     within(steps)
       .getAllByRole('img')
       .map((each) => each.getAttribute('aria-label')),
-  ).toEqual(['Done', 'Under way', 'Waits'])
+  ).toEqual(['Done', 'In progress', 'Waiting'])
   expect(items[1]).toHaveAttribute('aria-current', 'step')
 })
 
-test('stopping asks once, and says that it stops', async () => {
+test('Stop sends one request and changes to Stopping', async () => {
   const { stop } = show(operation())
   await userEvent.click(screen.getByRole('button', { name: 'Stop: Draining node3' }))
   expect(stop).toHaveBeenCalledExactlyOnceWith({ operationId: 'o1' })
@@ -83,19 +82,19 @@ test('stopping asks once, and says that it stops', async () => {
   expect(button).toHaveTextContent('Stopping')
 })
 
-test('a stop that did not reach the program can be asked again', async () => {
+test('Stop can be retried if the request fails', async () => {
   show(operation(), () => Promise.reject(new AppError('rpc.disconnected', 'The line is lost.')))
   await userEvent.click(screen.getByRole('button', { name: 'Stop: Draining node3' }))
   await waitFor(() => expect(screen.getByRole('button', { name: 'Stop: Draining node3' })).toBeEnabled())
 })
 
-test('what the engine does by itself is only no longer followed', () => {
+test('a change that Docker carries out offers only Stop following', () => {
   show(operation({ ending: 'detach', steps: [] }))
   expect(screen.getByRole('button', { name: 'Stop following' })).toBeEnabled()
   expect(screen.queryByRole('list', { name: /^Steps/ })).toBeNull()
 })
 
-test('a failed step stays in sight with its reason', () => {
+test('a failed step stays visible with its reason', () => {
   show(
     operation({
       state: 'failed',

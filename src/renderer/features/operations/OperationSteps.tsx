@@ -1,15 +1,15 @@
-// The steps of an operation that takes several: what is done, what is under way, what was left out.
+// Lists the steps of a multi-step operation with their status.
 import type { Operation, OperationStep } from '../../../shared/model/operation.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { StatusAndWord } from '../../ui/status.ts'
 import classes from './Operations.module.css'
 
 const states: Readonly<Record<OperationStep['state'], StatusAndWord>> = {
-  waiting: { status: 'idle', word: 'Waits' },
-  running: { status: 'busy', word: 'Under way' },
+  waiting: { status: 'idle', word: 'Waiting' },
+  running: { status: 'busy', word: 'In progress' },
   done: { status: 'ok', word: 'Done' },
   failed: { status: 'bad', word: 'Failed' },
-  skipped: { status: 'idle', word: 'Left out' },
+  skipped: { status: 'idle', word: 'Skipped' },
 }
 
 export function OperationSteps({ operation: { title, steps } }: { readonly operation: Operation }) {

@@ -1,4 +1,3 @@
-// The strip at the bottom of every page: a line of it opens what it is about.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
@@ -9,7 +8,7 @@ import { OperationsTray } from './OperationsTray.tsx'
 
 const endedAt = new Date().toISOString()
 
-it('shows why an operation failed at a click on its line', async () => {
+it('clicking a failed operation shows its error', async () => {
   const error = new AppError('host.rootNeeded', 'ops may not become root.').toData()
   drawCluster(<OperationsTray />).operate(
     operation({ title: 'Backing up node2', state: 'failed', endedAt, error, detail: error.message }),
@@ -18,7 +17,7 @@ it('shows why an operation failed at a click on its line', async () => {
   expect(screen.getByRole('alert')).toHaveTextContent('ops may not become root.')
 })
 
-it('ends a deploy with an address to open, in the strip and in its log', async () => {
+it('shows the URL of a finished deploy in the strip and in its log', async () => {
   const log = [{ at: endedAt, text: 'Open http://10.0.0.2:8080 (node2)' }]
   drawCluster(<OperationsTray />).operate(
     operation({ title: 'Deploying shop', state: 'converged', endedAt, log }),
@@ -32,7 +31,7 @@ it('ends a deploy with an address to open, in the strip and in its log', async (
   expect(screen.getByRole('link', { name: 'http://10.0.0.2:8080' })).toHaveAttribute('target', '_blank')
 })
 
-it('offers the way back beside what has just ended', async () => {
+it('offers Undo for an operation that has just finished', async () => {
   const undo = { kind: 'service.restart', service: 'web' } as const
   const { operate, inputsOf } = drawCluster(<OperationsTray />)
   operate(operation({ title: 'Updating web', state: 'converged', endedAt, undo }))

@@ -1,5 +1,5 @@
-// Work in progress, at the bottom of every page: what runs, how far it is, what just ended; opened, the whole list.
-// Kept by the program, so it survives navigation and reloads.
+// The tray at the bottom of every page shows running and recently finished operations, and expands to the full
+// list. The main process holds the operations, so they survive navigation and reloads.
 import { ActionIcon, Anchor, Button, Tooltip } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { IconChevronDown, IconChevronUp, IconX } from '@tabler/icons-react'
@@ -20,7 +20,7 @@ import classes from './Operations.module.css'
 
 export function OperationsTray() {
   const operations = useOperations()
-  // No operation, no tray; and no clock that draws every second.
+  // Without operations, skip the tray and its timer, which rerenders every second.
   return operations.length === 0 ? null : <Tray operations={operations} />
 }
 
@@ -47,10 +47,10 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
           </ul>
         </div>
         {ended > 0 && <span className={classes.faint}>{ended} finished</span>}
-        <Tooltip label={isOpen ? 'Fold' : 'All operations'}>
+        <Tooltip label={isOpen ? 'Collapse' : 'All operations'}>
           <ActionIcon
             size="xs"
-            aria-label={isOpen ? 'Fold the operations' : 'Show all operations'}
+            aria-label={isOpen ? 'Collapse operations' : 'Show all operations'}
             aria-expanded={isOpen}
             onClick={toggle}
           >
@@ -69,9 +69,9 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
 interface StripItemProps {
   readonly operation: Operation
   readonly now: number
-  /** The whole list is not shown, which has the ways on, too. */
+  /** Open and Undo appear only while collapsed, because the expanded list has them too. */
   readonly isFolded: boolean
-  /** Shows the whole list, where what failed says why. */
+  /** Expands the list, which shows the error details. */
   readonly onOpen: () => void
 }
 
@@ -83,9 +83,9 @@ function StripItem({ operation, now, isFolded, onOpen }: StripItemProps) {
   const { status, word } = operationStatus(operation)
   const isRunning = state === 'running'
   const step = presentStep(operation)
-  // What Swarmdeck does itself is stopped from the list, where the steps stand: not by a slip of the hand.
+  // To prevent accidental clicks, a multi-step operation can be stopped only from the expanded list.
   const canLeave = !isRunning || operation.ending === 'detach'
-  const label = isRunning ? 'Stop following; it goes on in the cluster' : 'Clear'
+  const label = isRunning ? 'Stop following; the change continues in the cluster' : 'Clear'
   const leave = () =>
     (isRunning
       ? client.actions.detach({ operationId: id })

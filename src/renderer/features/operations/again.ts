@@ -1,13 +1,13 @@
-// What takes up an operation of several steps again that ended in the middle. Pure.
+// Resumes a multi-step operation that stopped or failed partway.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 
-/** Ended with the program that took its steps; this run lists it so that the user can decide. */
+/** Whether Swarmdeck exited during the operation. It is listed after the restart, so that the user can decide. */
 export const wasCutOff = ({ error }: Pick<Operation, 'error'>): boolean => error?.details?.['cutOff'] === true
 
 /**
- * The same wish once more; null where it is done, or must be asked for anew in its own place. Each of these first looks how
- * far it is, so that what was done already is not done again.
+ * Null if the operation succeeded, or if it must be restarted from its own page. The returned actions check
+ * their progress first, so they do not repeat finished steps.
  */
 export function againOf({ action, target, state }: Operation): ActionInput | null {
   if (state !== 'stopped' && state !== 'failed') return null
@@ -18,7 +18,7 @@ export function againOf({ action, target, state }: Operation): ActionInput | nul
       return {
         kind: 'node.remove',
         node: target.id ?? action.node,
-        // It may have been demoted since: what it was at first is what is told, should this be cut off too.
+        // The node may have been demoted since. Keep its original role in case the retry is interrupted too.
         ...(action.was === undefined ? {} : { was: action.was }),
       }
     case 'swarm.backup':

@@ -1,4 +1,3 @@
-// The strip of the tray shows what runs and what needs a look, and lets go of what ended well.
 import { expect, test } from 'vitest'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
@@ -10,16 +9,16 @@ const operation = (id: string, part: Partial<Operation>): Operation =>
   sampleOperation({ id, startedAt: ago(60), ...part })
 const ids = (operations: readonly Operation[]) => inStrip(operations, now).map((each) => each.id)
 
-test('what runs is shown, oldest first', () => {
+test('shows running operations, oldest first', () => {
   expect(ids([operation('new', { startedAt: ago(1) }), operation('old', {})])).toEqual(['old', 'new'])
 })
 
-test('what converged is shown for a moment, then only in the list', () => {
+test('shows a successful operation only briefly', () => {
   expect(ids([operation('a', { state: 'converged', endedAt: ago(5) })])).toEqual(['a'])
   expect(ids([operation('a', { state: 'converged', endedAt: ago(60) })])).toEqual([])
 })
 
-test('the latest one is shown for longer where it can be undone or opened', () => {
+test('shows the latest operation for longer if it has an undo or a URL', () => {
   const ended = { state: 'converged', endedAt: ago(60) } as const
   const undo = { kind: 'service.restart', service: 'web' } as const
   const log = [{ at: ago(60), text: 'Open http://10.0.0.2:8080 (node2)' }]
@@ -30,24 +29,24 @@ test('the latest one is shown for longer where it can be undone or opened', () =
   expect(ids([operation('undo', { ...ended, undo, endedAt: ago(180) })])).toEqual([])
 })
 
-test('what failed, was rolled back or is paused stays until it is cleared', () => {
+test('keeps failed, rolled-back and paused operations until they are cleared', () => {
   const ended = (['failed', 'rolledBack', 'paused', 'superseded', 'detached'] as const).map((state) =>
     operation(state, { state, endedAt: ago(3600) }),
   )
   expect(ids(ended)).toEqual(['failed', 'rolledBack', 'paused'])
 })
 
-test('converged, rolled back, paused and failed are told apart', () => {
+test('converged, rolled back, paused and failed have distinct statuses', () => {
   const states = ['converged', 'rolledBack', 'paused', 'failed'] as const
   expect(new Set(states.map((state) => operationStatus({ state }).status)).size).toBe(4)
 })
 
-test('an ended operation no longer counts time', () => {
+test('the elapsed time stops when an operation finishes', () => {
   expect(secondsOf(operation('a', {}), now)).toBe(60)
   expect(secondsOf(operation('a', { endedAt: ago(50) }), now)).toBe(10)
 })
 
-test('the strip says which step it is at, unless tasks are counted', () => {
+test('shows the current step, unless there is a task count', () => {
   const steps = (['done', 'running', 'waiting'] as const).map((state) => ({ title: '', state, detail: '' }))
   expect(presentStep(operation('a', { steps }))).toBe('step 2 of 3')
   expect(presentStep(operation('a', { steps, progress: { done: 0, total: 2 } }))).toBeNull()

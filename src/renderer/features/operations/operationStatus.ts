@@ -1,4 +1,4 @@
-// How an operation stands, in a glyph and a word; and which of them the tray shows. Pure.
+// Status icons and labels for operations, and the rules for which operations the tray shows.
 import type { Operation, OperationState } from '../../../shared/model/operation.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
 import { wasCutOff } from './again.ts'
@@ -19,26 +19,26 @@ export const operationStatus = ({
   error = null,
   action,
 }: Pick<Operation, 'state'> & Partial<Pick<Operation, 'error' | 'action'>>): StatusAndWord => {
-  if (wasCutOff({ error })) return { status: 'hold', word: 'Cut off' }
-  // It makes a file; nothing in the cluster converges.
+  if (wasCutOff({ error })) return { status: 'hold', word: 'Interrupted' }
+  // A backup only creates a file, so nothing in the cluster converges.
   if (state === 'converged' && action?.kind === 'swarm.backup') return { status: 'ok', word: 'Done' }
   return words[state]
 }
 
-/** How long an operation that ended well stays in the strip, in milliseconds. */
+/** How long a successful operation stays in the strip. */
 const afterglowMs = 12_000
-/** The same for the latest one, where it can be undone or opened. */
+/** The latest operation stays longer if it offers Undo or a URL. */
 const offerMs = 120_000
 
-/** Where what was deployed answers: main's last word on it, as in `Open http://10.0.0.2:8080 (node2)`. */
+/** Parses the last log line of a deploy, such as `Open http://10.0.0.2:8080 (node2)`. */
 export const resultOf = ({ state, log }: Pick<Operation, 'state' | 'log'>): string | null =>
   state === 'converged' ? (/^Open (https?:\/\/\S+)/.exec(log.at(-1)?.text ?? '')?.[1] ?? null) : null
 
-/** Ended in a way that asks for a decision: stays in the strip until it is cleared. */
+/** These operations stay in the strip until they are cleared. */
 export const needsLook = (operation: Pick<Operation, 'state' | 'error'>): boolean =>
   ['failed', 'paused', 'rolledBack'].includes(operation.state) || wasCutOff(operation)
 
-/** What the strip shows at `now`: what runs, what just ended, and what waits for a look; oldest first, so that nothing jumps. */
+/** Operations that are running, just finished or need attention. Oldest first, so that items do not jump. */
 export function inStrip(operations: readonly Operation[], now: number): readonly Operation[] {
   const latest = operations.reduce<string>(
     (last, { endedAt }) => ((endedAt ?? '') > last ? (endedAt ?? '') : last),
@@ -58,7 +58,7 @@ export function inStrip(operations: readonly Operation[], now: number): readonly
     .sort((a, b) => (a.startedAt < b.startedAt ? -1 : 1))
 }
 
-/** As in `step 2 of 5` while it takes several; null where the tasks are counted, or there is but one. */
+/** As in `step 2 of 5`. Null if there is only one step, or if a task count is shown instead. */
 export function presentStep({ state, steps, progress }: Operation): string | null {
   const at = steps.findIndex((step) => step.state === 'running')
   const isCounted = progress !== null && progress.total > 0
@@ -67,7 +67,6 @@ export function presentStep({ state, steps, progress }: Operation): string | nul
     : `step ${at + 1} of ${steps.length}`
 }
 
-/** Seconds that an operation has taken so far, or took. */
 export const secondsOf = (operation: Operation, now: number): number =>
   Math.max(
     0,

@@ -1,14 +1,13 @@
-// The file of the history, `swarmdeck.metrics.db` in the data folder. It never grows beyond its bound: the oldest minutes go first.
+// The history database, `swarmdeck.metrics.db` in the data folder. At its size limit, the oldest per-minute
+// data is deleted first.
 import { chmodSync, closeSync, openSync, renameSync, rmSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import { blockMs, grains } from './grains.ts'
 import { merged, type BlockFile, type KeptBlock } from './historyBook.ts'
 import type { LineKey, Subject } from './lines.ts'
 
-/** The shape of the tables below. */
 const format = 1
 const pageBytes = 4096
-/** So full it may be before room is made. */
 const fullShare = 0.9
 
 export interface OpenBlockFile extends BlockFile {
@@ -17,8 +16,8 @@ export interface OpenBlockFile extends BlockFile {
 }
 
 /**
- * A damaged file is put aside as `….damaged` and begun anew: it holds nothing but figures.
- * @throws where the folder cannot be written, or a newer release wrote the file
+ * A corrupt file is renamed to `….damaged` and replaced with an empty one, since it holds only metrics.
+ * @throws if the folder is not writable, or if a newer release wrote the file
  */
 export function openBlockFile(path: string, longestBytes: number): OpenBlockFile {
   try {
@@ -134,7 +133,7 @@ class Blocks implements OpenBlockFile {
         this.#database
           .prepare('DELETE FROM blocks WHERE grain = ? AND start < ?')
           .run(grain, Date.now() - about.keptMs - blockMs(about))
-      // The coarser grain tells of the same time, so the finer one goes first, a tenth at a time.
+      // The coarser resolution covers the same period, so delete the finer one first, 10% of the blocks at a time.
       while (this.#used() > fullShare * this.#longestBytes) {
         const removed = this.#database
           .prepare(
@@ -160,14 +159,14 @@ class Blocks implements OpenBlockFile {
       work()
       this.#database.exec('COMMIT')
     } catch (error) {
-      // A full disk may have ended it already.
+      // SQLite may already have rolled back, such as on a full disk.
       if (this.#database.isTransaction) this.#database.exec('ROLLBACK')
       throw error
     }
   }
 }
 
-/** The same as `belongsTo`; its value is bound twice. */
+/** The SQL equivalent of `belongsTo`. The value is bound twice. */
 function conditionOf(subject: Subject): readonly [condition: string, value: string] {
   if (subject.kind === 'node')
     return [`kind = 'node' AND name = ? OR kind = 'task' AND node_id = ?`, subject.nodeId]

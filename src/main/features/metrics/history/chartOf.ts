@@ -1,4 +1,4 @@
-// A chart's lines made of what the history kept: the subject as a whole first, then its parts, the biggest first.
+// Builds chart series from the history: the total first, then the breakdown, largest first.
 import type { MetricsHistory } from '../../../../shared/model/metrics.ts'
 import { rounded } from '../figures.ts'
 import type { Past } from './historyBook.ts'
@@ -7,12 +7,12 @@ import type { LineKey, Measure, Subject } from './lines.ts'
 type Series = MetricsHistory['cpu'][number]
 type Row = ReadonlyArray<number | null>
 
-/** More lines than these nobody tells apart; the whole still counts all. */
+/** More series would be unreadable. The total still includes all of them. */
 const mostParts = 12
 
 export type Charts = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk' | 'network' | 'byNode'>
 
-/** Lines by node are called by its id. @param cores of a node, whose chart shows shares of the whole machine */
+/** Per-node series are named by node id. @param cores scales task CPU to a percentage of the whole node */
 export function chartOf({ times, lines }: Past, subject: Subject, cores: number): Charts {
   const rows = (
     measure: Measure,
@@ -26,7 +26,7 @@ export function chartOf({ times, lines }: Past, subject: Subject, cores: number)
       const row = values[measure].map((value) => (Number.isNaN(value) ? null : rounded(value * factor)))
       const name = nameOf(key)
       const known = byName.get(name)
-      // A task that moved has a line on each node; one that is updated start-first runs twice for a moment.
+      // A task that moved has a series on each node, and a start-first update briefly runs it twice.
       byName.set(name, known ? added([known, row]) : row)
     }
     return byName
@@ -55,7 +55,7 @@ export function chartOf({ times, lines }: Past, subject: Subject, cores: number)
   }
 }
 
-/** Point by point; null only where all are. */
+/** Sums point by point. A point is null only if it is null in all rows. */
 const added = (rows: readonly Row[]): Row =>
   (rows[0] ?? []).map((_, at) => {
     const known = rows.flatMap((row) => row[at] ?? [])

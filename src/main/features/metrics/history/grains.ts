@@ -1,4 +1,4 @@
-// How finely the past is kept: the last hour by ten seconds, two days by the minute, a month by the quarter of an hour.
+// History resolutions: 10 seconds for an hour, 1 minute for two days, and 15 minutes for a month.
 import type { MetricsRange } from '../../../../shared/model/metrics.ts'
 
 const second = 1000
@@ -7,9 +7,9 @@ const hour = 60 * minute
 const day = 24 * hour
 
 export interface Grain {
-  /** Each value is the mean over so many milliseconds. */
+  /** Each value is the mean over this interval. */
   readonly slotMs: number
-  /** Values of a measure in one block. */
+  /** The number of values per measure in one block. */
   readonly slots: number
   readonly keptMs: number
   /** Whether it is written to the file. */
@@ -24,10 +24,10 @@ export const grains = [
 
 export const blockMs = ({ slotMs, slots }: Grain): number => slotMs * slots
 
-/** What a chart shows; or what alert rules are tried on, as finely as it is kept, because they look for short peaks. */
+/** `lately` and `week` are for testing alert rules. They use the full resolution to catch short peaks. */
 export type PastRange = MetricsRange | 'lately' | 'week'
 
-/** Which grain a range is read from, the next coarser one where that has gaps, and how far its points lie apart. */
+/** For each range: its length, the step between points, and its resolutions. A coarser resolution fills gaps. */
 export const ranges: Readonly<
   Record<PastRange, { readonly ms: number; readonly stepMs: number; readonly grains: readonly number[] }>
 > = {

@@ -1,4 +1,4 @@
-// The history in its thread and its file: from one run to the next, within its bound, and whatever became of the file.
+// Tests the history with a real worker and file.
 import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -46,10 +46,10 @@ const cpuIn = async (history: History): Promise<number[]> => {
   return (lines[0]?.values.cpu ?? []).filter((value) => !Number.isNaN(value))
 }
 
-it('is there again in the next run, and gone with its connection', async () => {
+it('survives a restart and is deleted with its connection', async () => {
   const first = open()
   add(first, 40)
-  // Closing does not wait for a thread that a busy machine has not started yet.
+  // Wait for the worker, because `close` gives up if a busy computer has not started it yet.
   await cpuIn(first)
   await first.close()
   expectMode(join(folder, 'swarmdeck.metrics.db'), 0o600)
@@ -61,7 +61,7 @@ it('is there again in the next run, and gone with its connection', async () => {
   expect(await cpuIn(second)).toEqual([])
 })
 
-it('is read by a program that does not write it', async () => {
+it('can be read by a process that does not write it', async () => {
   const other = open(false)
   add(other, 10)
   await other.close()
@@ -72,7 +72,7 @@ it('is read by a program that does not write it', async () => {
   expect((await cpuIn(open(false))).length).toBeGreaterThan(6)
 })
 
-it('begins anew where its file is damaged, and goes on in memory where it has none', async () => {
+it('replaces a corrupt file, and runs in memory if the file cannot be created', async () => {
   const path = join(folder, 'swarmdeck.metrics.db')
   writeFileSync(path, 'not a database '.repeat(1000))
   const history = open()
@@ -89,7 +89,7 @@ it('begins anew where its file is damaged, and goes on in memory where it has no
   expect(logged).toEqual([expect.stringContaining('no such file')])
 })
 
-it('keeps the last hour by itself where no thread can be started', async () => {
+it('keeps the last hour in memory if the worker cannot start', async () => {
   const history = openHistory(folder, (_, message) => logged.push(message), join(folder, 'missing.js'))
   opened.push(history)
   add(history, 40)
@@ -100,7 +100,7 @@ it('keeps the last hour by itself where no thread can be started', async () => {
   })
 })
 
-it('never grows beyond its bound: the oldest minutes go first', () => {
+it('stays within its size limit by deleting the oldest data', () => {
   const path = join(folder, 'small.db')
   const longest = 2 * 1024 * 1024
   const file = openBlockFile(path, longest)

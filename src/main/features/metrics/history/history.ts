@@ -1,4 +1,4 @@
-// Where the figures of the past are kept, and how they are asked for: a thread of its own holds them.
+// The client for the metrics history, which runs in a worker thread.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
@@ -13,26 +13,26 @@ import { pause } from '../../../../shared/util/pause.ts'
 
 export interface History {
   add(batch: Batch): void
-  /** @throws AppError `store.failed` where the history cannot be read; the figures of now do not depend on it */
+  /** @throws AppError `store.failed` if the history cannot be read. Live metrics do not depend on it. */
   read(connectionId: string, subject: Subject, range: PastRange): Promise<Past>
-  /** Only one program may write, though several can read. */
+  /** Only one process may write, though several can read. */
   setWrites(writes: boolean): void
   forget(connectionId: string): void
-  /** Writes what is new. */
+  /** Flushes unsaved data. */
   close(): Promise<void>
 }
 
 const fileName = 'swarmdeck.metrics.db'
-/** A month of a hundred services takes a few MB; of ten thousand tasks, a day of minutes. */
+/** A month of 100 services takes a few MB. For 10,000 tasks, this holds one day of per-minute data. */
 const longestBytes = 256 * 1024 * 1024
-/** A thread that ended by itself is started again, but not more often than this; milliseconds. */
+/** A crashed worker is restarted at most this often. */
 const restMs = 60_000
 const closingMs = 1500
 
 /**
- * The thread starts with the first figures.
- * @param log told once of each trouble
- * @param thread the program it runs
+ * The worker starts on first use.
+ * @param log a repeated error is logged only once
+ * @param thread the path of the worker script
  */
 export function openHistory(
   dataDir: string,
@@ -53,7 +53,7 @@ class HistoryThread implements History {
   readonly #log: Log
   readonly #waiting = new Map<number, Waiting>()
   #worker: Worker | null = null
-  /** In place of a thread that cannot be started at all: the last hour, kept here. */
+  /** If the worker cannot start at all, this keeps the last hour in memory. */
   #book: HistoryBook | null = null
   #startedAt = -Infinity
   #next = 0
@@ -82,7 +82,7 @@ class HistoryThread implements History {
       this.#waiting.set(id, { resolve, reject })
       if (this.#send({ kind: 'read', id, connectionId, subject, range })) return
       this.#waiting.delete(id)
-      reject(unreadable('its thread has ended'))
+      reject(unreadable('its worker thread has exited'))
     })
   }
 
@@ -130,7 +130,7 @@ class HistoryThread implements History {
     worker.on('exit', () => {
       this.#worker = null
       if (!isReady && !this.#isClosed) this.#book = new HistoryBook(null)
-      for (const waiting of this.#waiting.values()) waiting.reject(unreadable('its thread has ended'))
+      for (const waiting of this.#waiting.values()) waiting.reject(unreadable('its worker thread has exited'))
       this.#waiting.clear()
     })
     this.#worker = worker
@@ -142,7 +142,7 @@ class HistoryThread implements History {
     try {
       return new Worker(this.#file, {
         workerData: { path: this.#path, longestBytes } satisfies HistoryFile,
-        // Messages are soon garbage: without this they would be let lie until they fill 50 MB.
+        // Messages are short-lived. Without this limit, V8 lets 50 MB of them accumulate before collecting.
         resourceLimits: { maxYoungGenerationSizeMb: 4 },
       })
     } catch (error) {
@@ -164,11 +164,11 @@ class HistoryThread implements History {
   #note(trouble: string): void {
     if (trouble === this.#trouble) return
     this.#trouble = trouble
-    this.#log('warn', 'The history of figures cannot be written', { reason: trouble })
+    this.#log('warn', 'The metrics history cannot be written', { reason: trouble })
   }
 }
 
 const say = (worker: Worker, message: ToHistory): void => worker.postMessage(message, [])
 
 const unreadable = (why: string): AppError =>
-  new AppError('store.failed', `The history of figures cannot be read: ${why}.`)
+  new AppError('store.failed', `The metrics history cannot be read: ${why}.`)

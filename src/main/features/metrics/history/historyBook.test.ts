@@ -1,4 +1,3 @@
-// What the history makes of readings: means over time, gaps as gaps, and coarser values where there are no finer ones.
 import { describe, expect, it } from 'vitest'
 import { chartOf } from './chartOf.ts'
 import { HistoryBook, merged, type BlockFile, type KeptBlock } from './historyBook.ts'
@@ -6,7 +5,7 @@ import { belongsTo, idOf, type LineKey, type Sample } from './lines.ts'
 
 const connectionId = 'c1'
 const minute = 60_000
-/** On the border of all blocks. */
+/** Aligned to the block boundaries of all resolutions. */
 const start = 1_800_000_000_000 - (1_800_000_000_000 % (24 * 60 * minute))
 
 const node = (cpu: number): Sample => ({
@@ -31,7 +30,6 @@ const web = (cpu: number): Sample => ({
   values: [cpu, 10, 0, 0],
 })
 
-/** As the real one, in memory. */
 function fakeFile(): BlockFile & { readonly blocks: Map<string, KeptBlock> } {
   const blocks = new Map<string, KeptBlock>()
   const id = (key: LineKey, grain: number, at: number): string => `${idOf(key)}|${grain}|${at}`
@@ -49,7 +47,7 @@ function fakeFile(): BlockFile & { readonly blocks: Map<string, KeptBlock> } {
 }
 
 describe('the history', () => {
-  it('holds the mean of each stretch, and nothing where nobody read', () => {
+  it('stores the mean of each interval and leaves gaps without readings', () => {
     const book = new HistoryBook(null)
     book.add({ connectionId, from: start, to: start + 5000, samples: [node(10)] })
     book.add({ connectionId, from: start + 5000, to: start + 10_000, samples: [node(30)] })
@@ -63,7 +61,7 @@ describe('the history', () => {
     expect(disk[0]?.values.at(-1)).toBe(3)
   })
 
-  it('keeps minutes only of a cluster that is read seldom, and draws the last quarter of an hour from them', () => {
+  it('uses per-minute data, even for the 15-minute chart, if a cluster is polled slowly', () => {
     const book = new HistoryBook(null)
     const paceMs = 30_000
     book.add({ connectionId, from: start, to: start + paceMs, samples: [node(10)], paceMs })
@@ -72,7 +70,7 @@ describe('the history', () => {
     expect(past.lines[0]?.values.cpu.slice(-7)).toEqual([NaN, 20, 20, 20, 20, 20, 20])
   })
 
-  it('goes on with a line when its task moves, and shows a node its own share', () => {
+  it('continues a series when its task moves, and shows each node only its part', () => {
     const book = new HistoryBook(null)
     book.add({ connectionId, from: start, to: start + 10_000, samples: [task('1', 'n1', 100), web(100)] })
     book.add({
@@ -93,7 +91,7 @@ describe('the history', () => {
     expect(there.cpu.map(({ name, values }) => [name, values.slice(-2)])).toEqual([['web.1', [null, 25]]])
   })
 
-  it('takes minutes where the seconds are gone, after a restart', () => {
+  it('falls back to per-minute data after a restart', () => {
     const file = fakeFile()
     const first = new HistoryBook(file)
     first.add({ connectionId, from: start, to: start + 2 * minute, samples: [node(40)] })
@@ -105,14 +103,14 @@ describe('the history', () => {
     const { cpu } = chartOf(second.read(connectionId, subject, '15m', now), subject, 4)
     const values = cpu[0]?.values.slice(-24) ?? []
     expect(values).toEqual([...Array(12).fill(40), ...Array(6).fill(null), ...Array(6).fill(60)])
-    // The hour's block is gone on with, not begun anew.
+    // The existing block for this hour is extended, not replaced.
     second.settle(now, true)
     expect(new HistoryBook(file).read(connectionId, subject, '24h', now).lines[0]?.values.cpu.at(-1)).toBe(
       (40 + 40 + 60) / 3,
     )
   })
 
-  it('lets go of what is old, also where the file takes nothing', () => {
+  it('evicts old blocks even if writing fails', () => {
     const broken: BlockFile = {
       ...fakeFile(),
       write: () => {

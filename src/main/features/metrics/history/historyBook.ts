@@ -1,4 +1,4 @@
-// The history of all clusters: what is new lies in memory, in blocks of numbers; whole ones go to the file, if there is one.
+// The metrics history of all clusters. Recent blocks are held in memory and flushed to the file, if there is one.
 import { blockMs, grains, ranges, type Grain, type PastRange } from './grains.ts'
 import {
   belongsTo,
@@ -11,7 +11,7 @@ import {
   type Subject,
 } from './lines.ts'
 
-/** A stretch of one line: for each measure its values one after another, NaN where nothing was recorded. */
+/** A time range of one series. `values` holds one run per measure, with NaN for gaps. */
 export interface Block {
   readonly grain: number
   readonly start: number
@@ -21,21 +21,21 @@ export interface KeptBlock extends Block {
   readonly key: LineKey
 }
 
-/** The file. Every function may throw where SQLite does. */
+/** Every method may throw SQLite errors. */
 export interface BlockFile {
-  /** Blocks of all lines of a subject that end after `from`. */
+  /** The subject's blocks that end after `from`. */
   read(connectionId: string, subject: Subject, grain: number, from: number): KeptBlock[]
-  /** What such a block holds already stays where the new one has nothing: another program, or an earlier run, wrote it. */
+  /** Gaps in a new block keep their stored values, which another process or an earlier run may have written. */
   write(connectionId: string, blocks: readonly KeptBlock[]): void
 }
 
-/** `newer`, with what only `older` knows. */
+/** Fills the gaps in `newer` from `older`. */
 export const merged = (newer: Float32Array, older: Float32Array | undefined): Float32Array =>
   older?.length === newer.length
     ? newer.map((value, at) => (Number.isNaN(value) ? (older[at] ?? NaN) : value))
     : newer
 
-/** What a chart is drawn from: of each measure one row of values for each line that has any. */
+/** Chart input: for each series with data, one row of values per measure. */
 export interface Past {
   readonly times: readonly number[]
   readonly lines: ReadonlyArray<{
@@ -45,7 +45,7 @@ export interface Past {
 }
 
 interface OpenBlock extends Block {
-  /** How much of the newest slot is in its mean already, and which slot that is. */
+  /** The slot being filled, and how much of its duration the mean covers so far. */
   slot: number
   filledMs: number
   isDirty: boolean
@@ -61,7 +61,7 @@ export class HistoryBook {
   readonly #file: BlockFile | null
   readonly #clusters = new Map<string, Map<string, Line>>()
 
-  /** @param file without it only what lies in memory can be told */
+  /** @param file if null, only in-memory data is available */
   constructor(file: BlockFile | null) {
     this.#file = file
   }
@@ -74,7 +74,7 @@ export class HistoryBook {
       const line = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, line)
       for (const [grain, { slotMs, keptMs, lasting }] of grains.entries()) {
-        // Slots far finer than the readings would only repeat them: 100 MB for an hour of ten thousand services.
+        // Skip slots much finer than the readings. They would only repeat values: 100 MB an hour for 10,000 services.
         if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
@@ -107,7 +107,7 @@ export class HistoryBook {
         spread({ start, values, grain }, first, stepMs, line, isTold)
       }
     }
-    // The newest point may have just begun.
+    // The last interval may have just started and still be empty.
     const last = count - 1
     const isEmpty = [...drawn.values()].every(({ counts }) =>
       measures.every((_, measure) => counts[measure * count + last] === 0),
@@ -135,8 +135,8 @@ export class HistoryBook {
   }
 
   /**
-   * Writes what is new, where this program is the one that does, and forgets what is old.
-   * @throws what the file throws; nothing is lost then but what is too old
+   * Writes changed blocks if this process is the writer, and evicts old blocks from memory.
+   * @throws file errors. Unwritten blocks stay in memory until they expire.
    */
   settle(now: number, writes: boolean): void {
     const file = writes ? this.#file : null
@@ -161,7 +161,7 @@ export class HistoryBook {
     this.#clusters.delete(connectionId)
   }
 
-  /** Those in memory, and those of the file that are not. */
+  /** Merges the in-memory blocks with those in the file. */
   #blocks(connectionId: string, subject: Subject, grain: number, from: number): KeptBlock[] {
     const about = grains[grain]
     if (about === undefined) return []
@@ -185,7 +185,7 @@ export class HistoryBook {
   }
 
   #forgetOld(now: number): void {
-    // What is in the file need not stay in memory once nothing is added to it; without a file it stays for an hour.
+    // A written block is evicted once its period is over. Other blocks stay for another hour.
     const isOld = ({ grain, start, isDirty }: OpenBlock): boolean => {
       const about: Grain | undefined = grains[grain]
       if (about === undefined) return true
@@ -203,7 +203,7 @@ export class HistoryBook {
   }
 }
 
-/** Takes a reading into the mean of one slot. */
+/** Adds a reading to the time-weighted mean of one slot. */
 function fill(line: Line, grain: number, slot: number, ms: number, values: readonly number[]): void {
   const about = grains[grain]
   if (about === undefined) return
@@ -232,7 +232,7 @@ function fill(line: Line, grain: number, slot: number, ms: number, values: reado
   block.isDirty = true
 }
 
-/** Adds a block's values to the points that they fall on, but for a stretch of which a finer grain has told something. */
+/** Adds a block's values to the chart points they overlap, unless a finer resolution already covers those. */
 function spread(
   { start, values, grain }: Block,
   first: number,

@@ -1,9 +1,8 @@
-// What the program and the thread of its history say to each other.
+// Messages between the main thread and the history worker.
 import type { PastRange } from './grains.ts'
 import type { Past } from './historyBook.ts'
 import type { Batch, Subject } from './lines.ts'
 
-/** What the thread starts with. */
 export interface HistoryFile {
   readonly path: string
   readonly longestBytes: number
@@ -26,5 +25,5 @@ export type FromHistory =
   | { readonly kind: 'ready' }
   | { readonly kind: 'past'; readonly id: number; readonly past: Past }
   | { readonly kind: 'failed'; readonly id: number; readonly text: string }
-  /** The file cannot be used; what is in memory goes on. */
+  /** The file is unusable. The in-memory history still works. */
   | { readonly kind: 'trouble'; readonly text: string }

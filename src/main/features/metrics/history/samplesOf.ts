@@ -1,14 +1,14 @@
-// What of a cluster's figures goes into its history.
+// Converts a cluster's metrics into history samples.
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { Measured } from '../clusterMeter.ts'
 import type { Sample } from './lines.ts'
 
-/** In a larger cluster only nodes and services are recorded: the past of a hundred thousand tasks takes half a gigabyte. */
+/** Larger clusters record only nodes and services, because the history of 100,000 tasks takes 500 MB. */
 export const mostRecordedTasks = 10_000
 
 const known = (...values: ReadonlyArray<number | null>): number[] => values.map((value) => value ?? NaN)
 
-/** @param since ISO time; a node that was not read since then has nothing new to say */
+/** @param since an ISO time. Nodes without a newer reading are skipped. */
 export function samplesOf(
   { nodes, services, tasks, missing }: Measured,
   picture: ClusterState,
@@ -27,7 +27,7 @@ export function samplesOf(
     ...services.flatMap((figures): Sample[] => {
       const service = picture.services.get(figures.serviceId)
       if (service === undefined || figures.measured === 0) return []
-      // Its other tasks are on nodes that have not answered yet: the sum would begin too low.
+      // Some nodes have not responded yet, so the service's total would be too low.
       if (figures.measured < figures.running && asked.size < picture.nodes.size) return []
       const { cpuPercent, memoryUsed, networkIn, networkOut } = figures
       const values = known(cpuPercent, memoryUsed, networkIn, networkOut)

@@ -1,13 +1,12 @@
-// Keeps the history in a thread of its own: SQLite waits for the disk, and the app must not.
+// The history runs in a worker thread, because SQLite blocks on disk I/O.
 import { parentPort, workerData } from 'node:worker_threads'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { openBlockFile, type OpenBlockFile } from './blockFile.ts'
 import { HistoryBook } from './historyBook.ts'
 import type { FromHistory, HistoryFile, ToHistory } from './messages.ts'
 
-/** What is new is written so often; a program that is killed loses no more. Milliseconds. */
+/** If the process is killed, at most this much history is lost. */
 const writtenMs = 10 * 60_000
-/** Old seconds are let go so often. */
 const tidiedMs = 60_000
 
 const port = parentPort
@@ -25,7 +24,7 @@ try {
   tell({ kind: 'trouble', text: errorMessage(error) })
 }
 const book = new HistoryBook(file)
-/** Whether this program is the one that writes. */
+/** Whether this process is the writer. */
 let writes = false
 let writtenAt = performance.now()
 
