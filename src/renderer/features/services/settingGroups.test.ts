@@ -35,7 +35,7 @@ describe('settingGroups', () => {
       Resources: { 'CPU limit': '0.5 cores', 'Memory limit': '256 MiB' },
       Placement: { Constraints: ['node.role==worker'], 'Max per node': '1' },
       'Networks and ports': { Networks: ['front, as web'] },
-      Update: { 'Pause between': '10s', Order: 'Start first' },
+      Update: { Delay: '10s', Order: 'Start first' },
       Labels: { Service: ['tier=front'] },
     })
   })
