@@ -1,5 +1,5 @@
-// From a pushed commit to the new version answering on every node: this app against docker build, docker save | docker load and
-// docker service update, in turn in one run. A small change of an app with a big base image.
+// Times a deploy from the commit until every node serves the new version, against docker build,
+// docker save | docker load and docker service update. The change is small and the base image is large.
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -21,14 +21,14 @@ const base = 'registry.lab:5000/bench-base:1'
 
 interface Way {
   readonly name: string
-  /** Its service answers on this port of every node. */
+  /** The port that the service publishes on every node. */
   readonly port: number
-  /** Deploys what was committed last; resolves when nothing of it goes on. */
+  /** Deploys the last commit and resolves when the deploy has finished. */
   readonly deploy: () => Promise<void>
   readonly close: () => Promise<unknown>
 }
 
-/** @param rounds how often each way deploys a new version (default 5) */
+/** @param rounds deploys per method (default 5) */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   const lab = await findLab()
   const repository = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
@@ -54,7 +54,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   try {
     ways.push(await appWay(lab, repository, onNode1), await handWay(lab, repository))
     const samples = ways.map((): number[] => [])
-    // The first round moves the base image and is not counted.
+    // The first round transfers the base image and is not counted.
     for (let round = 0; round <= rounds; round += 1) {
       for (const turn of ways.keys()) {
         const which = (turn + round) % ways.length
@@ -82,7 +82,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   }
 }
 
-/** Random bytes, so that nothing packs them. */
+/** Fills the image with random bytes, so that it cannot be compressed. */
 async function makeBase(onNode1: (...words: string[]) => Promise<string>): Promise<void> {
   await onNode1(
     'sh',
@@ -105,7 +105,7 @@ async function answers({ net }: LabInUse, port: number, page: string): Promise<v
           () => '',
         )
         if (text === page) return
-        if (Date.now() > end) throw new Error(`node${node} does not answer with the new version.`)
+        if (Date.now() > end) throw new Error(`node${node} is not serving the new version.`)
         await pause(20)
       }
     }),
@@ -113,8 +113,8 @@ async function answers({ net }: LabInUse, port: number, page: string): Promise<v
 }
 
 /**
- * The lab has no routing mesh; each task then takes the port of its node, and all are replaced at once. Its web server waits to be
- * killed, which would take ten seconds each time.
+ * The lab has no routing mesh, so each task publishes a host port and all tasks are replaced at once. The
+ * lab's web server does not stop until it is killed, so the default grace period would add 10 s per update.
  */
 const updateOrder = ['--update-order', 'stop-first', '--update-parallelism', '0', '--stop-grace-period', '0s']
 const portOf = (port: number): string => `mode=host,published=${port},target=80`
@@ -163,7 +163,7 @@ async function appWay(
   return { name: 'Swarmdeck', port, deploy, close: () => program.close() }
 }
 
-/** By commands alone: built on node1, carried from there to the others at the same time. */
+/** Uses only the CLI: builds on node1, then copies the image to the other nodes in parallel. */
 async function handWay(lab: LabInUse, repository: string): Promise<Way> {
   const { env, close } = labDocker(lab)
   const [first, ...others] = nodes.map((node) => `${lab.net}.${10 + node}`)
@@ -205,11 +205,11 @@ function report(ways: readonly Way[], figures: readonly Figures[], rounds: numbe
   return [
     `# From a pushed commit to the new version on ${nodes.length} nodes`,
     '',
-    `\`npm run bench -- apps\`: medians of ${rounds} rounds, until every node answers with the new version. One file changes; the base image has`,
-    `${baseMegabytes} MB. Looking for new commits, once a minute, is not timed. Docker Engine ${engine}, all nodes on one machine with`,
-    `${cpus().length} processors (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
+    `\`npm run bench -- apps\`: medians of ${rounds} rounds, until every node serves the new version. One file changes; the base image is`,
+    `${baseMegabytes} MB. Polling for new commits (once a minute) is not timed. Docker Engine ${engine}, all nodes on one machine with`,
+    `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
     '',
-    table(['', 'until all answer', 'ratio'], rows),
+    table(['', 'time to deploy', 'ratio'], rows),
     '',
   ].join('\n')
 }

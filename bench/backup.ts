@@ -24,7 +24,7 @@ interface Method {
   backUp(): Promise<void>
 }
 
-/** @param rounds how often each method backs up (default 3) */
+/** @param rounds backups per method (default 3) */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   const lab = await findLab(1)
   const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
@@ -37,7 +37,7 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
   const connected = await connectedApp(lab)
   try {
     const bytes = megabytes * 1e6
-    // Half of it can be compressed, as text can.
+    // Half of the data is compressible text.
     onNode(`docker pull --quiet registry.lab:5000/web:1.0
       docker volume create ${volume}
       cd ${volumePath}
@@ -61,10 +61,10 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
     onNode('tc qdisc add dev eth0 root tbf rate 100mbit burst 128kb latency 50ms')
     const limited = await measure([baseline, app], rounds).finally(() => onNode('tc qdisc del dev eth0 root'))
     const text = [
-      `# Backup of a volume of ${megabytes} MB over SSH, into a folder`,
+      `# Backup of a ${megabytes} MB volume over SSH to a folder`,
       '',
       `Medians of ${rounds} rounds; half of the data is random, half is text of random digits.`,
-      `${cpus().length} processors (${cpus()[0]?.model ?? 'unknown'}) for the node, its SSH server and Swarmdeck; load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
+      `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}) for the node, its SSH server and Swarmdeck; load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
       'Swarmdeck runs `docker cp | zstd -1` on the node, then verifies the stream and computes its SHA-256.',
       "Memory is the largest growth of Swarmdeck's resident set during a backup.",
       '',

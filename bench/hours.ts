@@ -1,5 +1,5 @@
-// Whether memory grows with a swarm that changes all day while somebody looks at it. The demo engine lives 120 times as fast: an hour
-// takes 30 s.
+// Checks whether memory grows while a client watches a swarm that changes all day. The demo engine runs at
+// 120 times real speed, so an hour takes 30 s.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -22,9 +22,9 @@ const speed = 120
 const hourMs = 3_600_000 / speed
 const nodes = 10
 const services = 100
-/** Hours until what is kept for a while is full. */
+/** Long enough for the histories with limited retention to fill up. */
 const warmUp = 4
-/** Swarm keeps five tasks a slot, and so does the picture: those of so many services are full after the warm-up. */
+/** Swarm and the cluster state keep five tasks per slot. This many services reach that limit in the warm-up. */
 const updated = 8
 
 /** @param rounds hours after the warm-up (default 8) */
@@ -54,7 +54,7 @@ export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> 
     const { id } = await client.connections.openDemo({ nodes, services })
     await lookOn(client, id, signal)
     const changes = change(new Dockerode({ socketPath: socket }), signal)
-    // Its failure is heard at the end, so that the engine is ended all the same.
+    // Awaited below. An unhandled rejection would exit without stopping the demo engine.
     changes.catch(() => {})
     const measured: Spent[] = []
     await pause(warmUp * hourMs)
@@ -76,7 +76,10 @@ export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> 
   }
 }
 
-/** Updates a service every five minutes of that time, and takes a node away every half hour. Resolves to how many updates there were. */
+/**
+ * Updates a service every 5 simulated minutes, and drains or reactivates a node every 30. Resolves to the
+ * number of updates.
+ */
 async function change(docker: Dockerode, signal: AbortSignal): Promise<number> {
   let updates = 0
   while (!signal.aborted) {
@@ -90,7 +93,7 @@ async function change(docker: Dockerode, signal: AbortSignal): Promise<number> {
           .getService(service.ID)
           .update({ ...service.Spec, version: service.Version.Index, TaskTemplate: forced })
       } catch (error) {
-        // Its last update has moved on since it was read.
+        // The previous rollout changed the service's version after it was read.
         if (String(error).includes('out of sequence')) continue
         throw error
       }
@@ -102,12 +105,12 @@ async function change(docker: Dockerode, signal: AbortSignal): Promise<number> {
   return updates
 }
 
-/** Drains the last node, or takes it back. */
+/** Drains or reactivates the last node. */
 async function switchNode(docker: Dockerode): Promise<void> {
   const node = (await docker.listNodes()).at(-1)
   if (node?.Spec === undefined) return
   const Availability = node.Spec.Availability === 'drain' ? 'active' : 'drain'
-  // Its types do not tell that it is a promise
+  // Dockerode's types do not declare that this returns a promise.
   await Promise.resolve(
     docker.getNode(node.ID).update({ ...node.Spec, version: node.Version?.Index, Availability }),
   )
@@ -122,9 +125,9 @@ function report(measured: readonly Spent[], updates: number): string {
   ])
   return `# A day of changes
 
-${table(['', 'objects in use', 'memory of the process'], rows)}
+${table(['', 'live heap', 'process memory'], rows)}
 
-\`npm run bench -- hours\`: a watcher looks on at ${nodes} nodes and ${services} services of the demo engine, which lives ${speed} times as fast. Tasks crash and jobs run; beside that ${updates} updates of ${updated} services, and a node that is drained and taken back every half hour. Measured after garbage collection, from ${warmUp} h on.
+\`npm run bench -- hours\`: a client watches ${nodes} nodes and ${services} services on the demo engine, which runs at ${speed} times real speed. Tasks crash and jobs run. There are also ${updates} updates to ${updated} services, and a node is drained or reactivated every half hour. Measured after garbage collection, following a ${warmUp} h warm-up.
 
 ${machine()}
 `

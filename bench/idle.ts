@@ -1,5 +1,5 @@
-// What connected clusters cost this app while nobody looks at them: twenty of them and then a large one, on demo engines in
-// processes of their own.
+// Measures the CPU and memory that idle connected clusters use: first twenty small ones, then a large one as
+// well. The demo engines run in separate processes.
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -18,16 +18,16 @@ const clusters = 20
 const nodes = 10
 const services = 100
 const large = { nodes: 500, services: 10_000 }
-/** After the last picture. */
+/** The wait between syncing the last cluster and measuring. */
 const settleMs = 60_000
 
 interface Idle {
-  /** Percent of one processor. */
+  /** Percent of one core. */
   readonly cpu: number
   readonly memoryBytes: number
 }
 
-/** @param rounds how many times 20 s it is watched (default 3) */
+/** @param rounds the length of each measurement, in multiples of 20 s (default 3) */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   const parts = join(import.meta.dirname, 'parts')
   const engines = fork(join(parts, 'demoEngines.ts'), [clusters, nodes, services].map(String))
@@ -83,26 +83,26 @@ async function watchIdle(app: ChildProcess, rounds: number): Promise<Idle> {
 function report(without: Idle, connected: Idle, withLarge: Idle): string {
   const row = (name: string, { cpu, memoryBytes }: Idle): string[] => [
     name,
-    `${cpu.toFixed(1)} %`,
+    `${cpu.toFixed(1)}%`,
     `${Math.round(memoryBytes / 2 ** 20)} MiB`,
   ]
   const each = {
     cpu: (connected.cpu - without.cpu) / clusters,
     memoryBytes: (connected.memoryBytes - without.memoryBytes) / clusters,
   }
-  return `# Clusters that nobody looks at
+  return `# Idle clusters
 
 ${table(
-  ['', 'of one processor', 'memory'],
+  ['', 'CPU (of one core)', 'memory'],
   [
     row('no cluster', without),
     row(`${clusters} connected clusters`, connected),
-    ['each of them', `${each.cpu.toFixed(2)} %`, `${(each.memoryBytes / 2 ** 20).toFixed(1)} MiB`],
-    row(`with one more, of ${large.services} services`, withLarge),
+    ['per cluster', `${each.cpu.toFixed(2)}%`, `${(each.memoryBytes / 2 ** 20).toFixed(1)} MiB`],
+    row(`plus one with ${large.services} services`, withLarge),
   ],
 )}
 
-\`npm run bench -- idle\`: each cluster has ${nodes} nodes and ${services} services, and is a demo engine on a socket. Alerts and figures are watched as always.
+\`npm run bench -- idle\`: each cluster has ${nodes} nodes and ${services} services, and is a demo engine on a socket. Alerts and metrics run as usual.
 
 ${machine()}
 `

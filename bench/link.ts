@@ -1,5 +1,5 @@
-// How long listing services takes over SSH on a three-node swarm: this app, dockerode's own ssh, the docker command.
-// Once as the lab is, once with 50 ms of round trip added; all ways in turn in one run, so that the machine's moods hit all.
+// Times listing services over SSH on a three-node swarm with Swarmdeck, dockerode's built-in SSH and the
+// Docker CLI, with and without 50 ms of added latency. The methods alternate, so load affects them equally.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -15,15 +15,15 @@ import { appWay, commandWay, dockerodeWay, type Target, type Way } from './parts
 
 const addedMs = 50
 const services = 6
-/** Before each sample: what the way before it left behind (connections closing, processes ending) shall be over. */
+/** A pause before each sample, so that the previous method's connections and processes can close. */
 const settleMs = 100
-/** Requests one right after the other, for the row that shows the link without the cold start of a lone request. */
+/** Consecutive requests show the latency without the cold start of a single request. */
 const inARow = 5
 const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
 
-/** @param rounds how often each way lists at each node (default 20) */
+/** @param rounds requests per method and node (default 20) */
 export async function bench({ rounds = 20 }: { rounds?: number }): Promise<void> {
-  // Three managers, so that every node can list.
+  // Only managers can list services.
   process.env['MANAGERS'] ??= '3'
   const lab = await findLab()
   const exec = (...words: string[]): string =>
@@ -76,9 +76,9 @@ export async function bench({ rounds = 20 }: { rounds?: number }): Promise<void>
 
 interface Measured {
   readonly ways: ReadonlyArray<{ readonly name: string; readonly figures: Figures }>
-  /** This app once more, one request right after the other. */
+  /** Swarmdeck with no pause between requests. */
   readonly inARow: Figures
-  /** One bare round trip to the far end, where there is one to measure. */
+  /** A raw TCP round trip through the delay proxy. Null without the proxy. */
   readonly roundTrip: Figures | null
 }
 
@@ -126,7 +126,7 @@ async function measure(
   }
 }
 
-/** The kernel of a lab may lack netem: a process in front of each sshd holds every byte back, half the time each way. */
+/** The lab's kernel may lack netem, so a proxy in front of each sshd adds half the delay in each direction. */
 async function startDelay(
   targets: readonly Target[],
 ): Promise<{ targets: Target[]; echoPort: number; stop: () => void }> {
@@ -181,7 +181,7 @@ function report(facts: {
     ]
   })
   rows.splice(1, 0, [
-    'Swarmdeck, one right after the other',
+    'Swarmdeck, back to back',
     milliseconds(near.inARow.median),
     milliseconds(near.inARow.p95),
     '',
@@ -189,19 +189,19 @@ function report(facts: {
     milliseconds(far.inARow.p95),
     '',
   ])
-  rows.push(['one bare round trip', '', '', '', milliseconds(trip), milliseconds(far.roundTrip!.p95), ''])
+  rows.push(['raw round trip', '', '', '', milliseconds(trip), milliseconds(far.roundTrip!.p95), ''])
   const engine = exec('node1', 'docker', 'version', '--format', '{{.Server.Version}}')
   const sshd = execFileSync('sh', ['-c', 'ssh -V 2>&1'], { encoding: 'utf8' }).trim().split(',')[0] ?? ''
   const cli = execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()
   return `# Listing services over SSH
 
-${table(['way', 'median', 'p95', 'ratio', `median +${addedMs} ms`, `p95 +${addedMs} ms`, 'ratio'], rows)}
+${table(['method', 'median', 'p95', 'ratio', `median +${addedMs} ms`, `p95 +${addedMs} ms`, 'ratio'], rows)}
 
-- As the lab is: ${near.ways[1]!.name} takes ${(near.ways[1]!.figures.median / app).toFixed(0)} times as long as Swarmdeck (aim: at least 100).
-- With ${addedMs} ms of round trip added: Swarmdeck takes ${((farApp / trip - 1) * 100).toFixed(1)} % more than one bare round trip (aim: at most 10).
+- Without added latency: ${near.ways[1]!.name} takes ${(near.ways[1]!.figures.median / app).toFixed(0)} times as long as Swarmdeck (target: at least 100).
+- With ${addedMs} ms of added latency: Swarmdeck takes ${((farApp / trip - 1) * 100).toFixed(1)}% longer than a raw round trip (target: at most 10%).
 
-${near.ways[0]!.figures.count} samples a way: ${rounds} rounds, at ${managers.join(', ')} in turn (every manager of a three-node swarm), \`GET /services?status=true\`
-with ${services} services, the ways taking turns in one run, ${settleMs} ms of rest before each sample. The delay is a proxy in front of each sshd, ${addedMs / 2} ms each way.
+${near.ways[0]!.figures.count} samples per method: ${rounds} rounds, on ${managers.join(', ')} in turn (every manager of a three-node swarm), \`GET /services?status=true\`
+with ${services} services. The methods alternate in one run, with a ${settleMs} ms pause before each sample. The delay is a proxy in front of each sshd, ${addedMs / 2} ms each way.
 
 Machine: ${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release()}, Node ${process.versions.node}, Engine ${engine},
 ${sshd}, ${cli}; load average ${loadavg()[1]?.toFixed(1)} over the last 5 minutes. ${new Date().toISOString().slice(0, 10)}.

@@ -1,5 +1,5 @@
-// Logs on a real engine. The past: 200,000 lines, read by the docker command on the node itself and by this app, in turn in
-// one run. Live: 10,000 new lines a second in an open page, and how long the page stands still.
+// Measures logs on real Docker. History: Swarmdeck and the Docker CLI on the node each read 200,000 lines.
+// Live: frame times of an open page that receives 10,000 lines per second.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ const liveSeconds = 20
 const image = 'registry.lab:5000/chatty:1.0'
 const text = '2026-01-31T10:00:00Z INFO request %d served GET /api/orders/%d status=200 duration=%dms'
 
-/** Of the page while lines came in; milliseconds. */
+/** The page's frames while lines arrive. Times are in milliseconds. */
 interface Frames {
   readonly count: number
   readonly longest: number
@@ -31,11 +31,11 @@ interface Frames {
 }
 
 interface Live extends Frames {
-  /** On the processor. */
+  /** CPU time, not wall time. */
   readonly longestTask: number
 }
 
-/** @param rounds how often each way reads the past (default 5) */
+/** @param rounds reads of the history per method (default 5) */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
   const inUse = await findLab(1)
@@ -72,14 +72,17 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   }
 }
 
-/** A service that writes what an awk program prints, and then stays. */
+/** Creates a service that logs the output of an awk program and then keeps running. */
 async function write(lab: Lab, name: string, program: string): Promise<void> {
   const words = ['service', 'create', '--quiet', '--detach', '--no-resolve-image', '--name', name, image]
   const awk = `BEGIN{${program}; fflush(); system("sleep 1000000")}`
   await lab.exec('node1', 'docker', ...words, '/bin/busybox', 'awk', awk)
 }
 
-/** A real node has processors of its own. Linux shares them out among sessions first; the one of this command is ours. */
+/**
+ * Sets the node's priority, since a real node would not compete for our CPUs. Linux divides CPU time among
+ * sessions (autogroups) first. This command's own session is skipped, because it is also the benchmark's.
+ */
 const giveWay = (lab: Lab, nice: number): Promise<string> =>
   lab.exec(
     'node1',
@@ -128,7 +131,7 @@ async function measurePast(
   return new Map([...samples].map(([name, each]) => [name, figuresOf(each)]))
 }
 
-/** Until the last past line is drawn, milliseconds; then the frames while new lines come. */
+/** Returns the milliseconds until the whole history is rendered, and the frame times while new lines arrive. */
 async function measurePage(page: Page, lab: Lab, id: string): Promise<readonly [number, Live]> {
   const visit = (service: string): Promise<void> =>
     page.evaluate((hash) => void (location.hash = hash), `/c/${id}/services/${service}/logs`)
@@ -148,7 +151,7 @@ async function measurePage(page: Page, lab: Lab, id: string): Promise<readonly [
   await lines.getByText(`request ${pastLines} `).waitFor()
   const read = performance.now() - start
 
-  // So many each second of the clock, however long the printing takes
+  // Keeps the rate per second constant, however long printing takes.
   const step = linesPerSecond / 20
   const rest = `while(systime()<=now)system("usleep 5000"); now=systime()`
   const each = `if(i%${step}==0){fflush(); system("usleep 30000")} if(i%${linesPerSecond}==0){${rest}}`
@@ -192,7 +195,7 @@ async function watchFrames(duration: number): Promise<Frames> {
   }
 }
 
-/** The most that the process has held so far, in bytes. */
+/** In bytes. */
 function peakMemory({ pid }: BrowserHost): number {
   const [, size = '0'] = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? []
   return Number(size) * 1024
@@ -220,26 +223,26 @@ function report(facts: {
   ])
   return `# Logs
 
-## ${pastLines.toLocaleString('en')} past lines of one task
+## ${pastLines.toLocaleString('en')} existing lines from one task
 
-${table(['way', 'median', 'p95', 'ratio'], rows)}
+${table(['method', 'median', 'p95', 'ratio'], rows)}
 
-Until the open page has drawn them all: ${seconds(read)}. Peak memory of the program: ${Math.round(memory / 2 ** 20)} MiB.
+Time until the open page has rendered all lines: ${seconds(read)}. Peak memory of Swarmdeck: ${Math.round(memory / 2 ** 20)} MiB.
 
-## ${linesPerSecond.toLocaleString('en')} new lines a second in the open page
+## ${linesPerSecond.toLocaleString('en')} new lines per second in the open page
 
 ${table(
   [`in ${liveSeconds} s`, ''],
   [
-    ['lines that came in', live.lines.toLocaleString('en')],
+    ['lines received', live.lines.toLocaleString('en')],
     ['frames', String(live.count)],
     ['longest frame', `${live.longest.toFixed(0)} ms`],
     ['frames over 50 ms', String(live.over50)],
-    ['longest task of the page, on the processor', `${live.longestTask.toFixed(0)} ms`],
+    ['longest page task (CPU time)', `${live.longestTask.toFixed(0)} ms`],
   ],
 )}
 
-\`npm run bench -- logs\`: ${rounds} readings a way, in turn in one run. Swarmdeck reads over SSH, up to a client at its WebSocket; \`docker service logs\` runs on the node itself. While new lines come, the node runs at the lowest priority, on the same processors as program and browser.
+\`npm run bench -- logs\`: ${rounds} reads per method, alternating in one run. Swarmdeck reads over SSH and delivers to a WebSocket client; \`docker service logs\` runs on the node itself. While new lines arrive, the node runs at the lowest priority, on the same CPUs as Swarmdeck and the browser.
 
 ${machine(`, Engine ${engine}, ${execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()}`)}
 `

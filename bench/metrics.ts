@@ -1,4 +1,4 @@
-// What it costs a node to be measured: this app's reader beside `docker stats`, in turn in one run, with many containers.
+// Compares the CPU cost of collecting metrics on a node with many containers: Swarmdeck against `docker stats`.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, release, totalmem } from 'node:os'
@@ -13,13 +13,12 @@ import { figuresOf, milliseconds, table } from './parts/figures.ts'
 
 const containersThere = 60
 const label = 'bench-metrics'
-/** The node that is measured. */
 const node = 'node2'
-/** As often as the app reads while somebody looks. */
+/** Matches Swarmdeck's polling interval while metrics are on screen. */
 const everyMs = 5_000
 const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
 
-/** @param rounds how often each way reads (default 12) */
+/** @param rounds samples per method (default 12) */
 export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void> {
   const lab = await findLab(2)
   const exec = (on: string, ...words: string[]): string =>
@@ -37,7 +36,7 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
   const traffic = { bytes: 0 }
   const host = counted(openHost(deps)(sshTo(2), { hops: [] }), traffic)
   try {
-    // One after the other, and no tasks of a service: starting them is not what is measured.
+    // Plain containers started one at a time, not service tasks: startup is not being measured.
     const started = `docker run --detach --label ${label} registry.lab:5000/web:1.0 sleep 100000`
     exec(node, 'sh', '-c', `for i in $(seq ${containersThere}); do ${started}; done`)
     const containers = await running(host, signal)
@@ -80,7 +79,7 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
   }
 }
 
-/** The same machine, counting what its scripts say. */
+/** Wraps the host to count the bytes that its scripts output. */
 const counted = (host: Host, traffic: { bytes: number }): Host => ({
   address: host.address,
   engine: (signal) => host.engine(signal),
@@ -111,7 +110,7 @@ async function running(host: Host, signal: AbortSignal): Promise<ContainerOfTask
   return listed.parse(answer).map(({ Id }) => ({ containerId: Id, id: Id, serviceId: label }))
 }
 
-/** CPU time of every thread of the node, nanoseconds. */
+/** Prints the CPU time of every thread on the node, in nanoseconds. */
 const spent = [
   'sh',
   '-c',
@@ -125,7 +124,7 @@ const spentOn = (said: string): Map<string, number> =>
     }),
   )
 
-/** Milliseconds spent by those that were there before and after: the docker command itself is not counted. */
+/** Counts only the threads that exist in both samples, which excludes the docker command itself. */
 const sumOf = (before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): number =>
   [...after].reduce((sum, [thread, nanos]) => sum + (nanos - (before.get(thread) ?? nanos)), 0) / 1e6
 
@@ -147,7 +146,7 @@ function report({
   const idle = medianOf(cost, 'nothing')
   const own = medianOf(cost, 'reader') - idle
   const stats = medianOf(cost, 'docker stats') - idle
-  const share = (ms: number): string => `${((100 * ms) / everyMs).toFixed(2)} %`
+  const share = (ms: number): string => `${((100 * ms) / everyMs).toFixed(2)}%`
   const row = (label: string, name: string, ms: number, ratio: string): string[] => [
     label,
     milliseconds(ms),
@@ -155,20 +154,20 @@ function report({
     milliseconds(medianOf(took, name)),
     ratio,
   ]
-  return `# Measuring a node with ${containersThere} containers
+  return `# Collecting metrics from a node with ${containersThere} containers
 
 ${table(
-  ['way', 'CPU a reading', 'of a core, every 5 s', 'answers after', 'ratio'],
+  ['method', 'CPU per sample', 'of one core, every 5 s', 'response time', 'ratio'],
   [
     row('Swarmdeck', 'reader', own, '1'),
     row('docker stats --no-stream', 'docker stats', stats, `${(stats / own).toFixed(0)} ×`),
   ],
 )}
 
-- ${(perReading / 1024).toFixed(1)} KB a reading, ${(perReading / 1024 / (everyMs / 1000)).toFixed(2)} KB/s (aims with 100 containers: under 1 % of a core and 10 KB/s).
+- ${(perReading / 1024).toFixed(1)} KB per sample, ${(perReading / 1024 / (everyMs / 1000)).toFixed(2)} KB/s (targets with 100 containers: under 1% of a core and 10 KB/s).
 
-${rounds} readings each way, in turn, each in a window of 5 s: medians of the CPU time of all threads of the node, less that of windows without
-any reading (${milliseconds(idle)}). The \`docker\` command itself is not counted.
+${rounds} samples per method, alternating, each in a 5 s window. CPU is the median time of all threads on the node, minus that of windows without
+a sample (${milliseconds(idle)}). The \`docker\` command itself is not counted.
 
 Machine: ${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, ${Math.round(totalmem() / 1024 ** 3)} GiB, Linux ${release()}, Node ${process.versions.node}, ${engine};
 load average ${loadavg()[1]?.toFixed(1)} over the last 5 minutes. ${new Date().toISOString().slice(0, 10)}.

@@ -1,6 +1,6 @@
-// How soon the pages of a large swarm answer, in a real Chromium: 1,000 and 10,000 services of the demo engine in one run. Engine and
-// application are processes of their own. PAGES_SERVICES=N measures one size and keeps no result; PAGES_PROFILES=FOLDER puts a CPU
-// profile of each step there.
+// Measures page response times in Chromium with 1,000 and 10,000 services. The demo engine and Swarmdeck run
+// in separate processes. PAGES_SERVICES=N measures one size and does not save the results.
+// PAGES_PROFILES=FOLDER saves a CPU profile of each step.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { chromium } from '@playwright/test'
@@ -16,10 +16,10 @@ import { timePages, type StepTimes } from './parts/pageTimes.ts'
 
 const viewport = { width: 1440, height: 900 } as const
 
-/** @param rounds how often each step is taken (default 7) */
+/** @param rounds repetitions of each step (default 7) */
 export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> {
   const executablePath = findChromium()
-  if (executablePath === null) throw new Error('No Chromium was found. CHROMIUM_PATH names one.')
+  if (executablePath === null) throw new Error('Chromium was not found. Set CHROMIUM_PATH to its executable.')
   await ensureBuilt()
   const wanted = process.env['PAGES_SERVICES']
   const measured = new Map<number, ReadonlyMap<string, StepTimes>>()
@@ -76,11 +76,11 @@ function report(
       ]
     }),
   ])
-  return `# The pages of a large swarm
+  return `# Page response times in a large swarm
 
 ${table(head, rows)}
 
-From the click or key to the frame that shows what it asked for; ${rounds} rounds, their median and 95th percentile, and before them the first time, when nothing is worked out or compiled yet. While scrolling: from frame to frame, at 1,000 and 4,000 pixels a second, in turn with a page of plain text. The demo engine with a node for ${servicesPerNode} services (at the lowest priority), browser host and Chromium without a GPU on the same machine.
+Time from a click or key press to the frame that shows the result: median and 95th percentile of ${rounds} rounds. "First" is an earlier round in which nothing is cached or compiled yet. Scrolling rows show the time between frames at 1,000 and 4,000 pixels per second, alternating with a page of plain text. The demo engine (one node per ${servicesPerNode} services, lowest priority), the browser host and Chromium without a GPU run on the same machine.
 
 Command: \`npm run bench -- pages --rounds ${rounds}\`. ${machine(`, Chromium ${version}`)}
 `

@@ -1,4 +1,4 @@
-// Entry of `npm run bench [-- NAME …] [--rounds N]`: runs the named benchmarks, or all of them.
+// Entry point of `npm run bench [-- NAME …] [--rounds N]`: runs the named benchmarks, or all of them.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -6,7 +6,7 @@ import { setUp } from '../scripts/setUp.mjs'
 
 await setUp()
 
-// A benchmark is a file here that exports `bench`; its parts lie in folders.
+// Each .ts file in this folder is a benchmark that exports `bench`. Helpers are in subfolders.
 const known = readdirSync(import.meta.dirname)
   .filter((file) => file.endsWith('.ts'))
   .map((file) => file.slice(0, -'.ts'.length))

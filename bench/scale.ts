@@ -1,5 +1,5 @@
-// What a large swarm costs this app: 1,000 and 10,000 services of the demo engine in one run, beside `docker service ls` on the same
-// socket. The engine is a process of its own, so that its work is not counted.
+// Measures Swarmdeck with 1,000 and 10,000 services, against `docker service ls` on the same socket. The demo
+// engine runs in a separate process, so that its work is not counted.
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,24 +15,24 @@ import { machine, servicesPerNode, sizes, startLargeSwarm } from './parts/largeS
 import { lookOn } from './parts/lookOn.ts'
 import { spentBy } from './parts/measured.ts'
 
-/** After the first picture, and then as long as the watcher is measured: two readings of the figures of the largest swarm. */
+/** The wait after the first sync, and the measured period, which spans two metrics polls of the largest swarm. */
 const settleMs = 30_000
 const watchMs = 125_000
 const run = promisify(execFile)
 
 interface Measured {
-  /** Milliseconds, from the wish to connect on. */
+  /** Milliseconds since the request to connect. */
   readonly firstPicture: number
   readonly firstList: number
   readonly listAgain: number
   /** Null without a docker CLI. */
   readonly dockerList: number | null
-  /** Percent of one processor. */
+  /** Percent of one core. */
   readonly idleCpu: number
   readonly memoryBytes: number
 }
 
-/** @param rounds how often the list is read again (default 5) */
+/** @param rounds repeated list requests (default 5) */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   const wanted = process.env['SCALE_SERVICES']
   const measured = new Map<number, Measured>()
@@ -89,7 +89,6 @@ async function measure(services: number, rounds: number): Promise<Measured> {
   }
 }
 
-/** The median in milliseconds. */
 async function timed(rounds: number, ask: () => Promise<unknown>): Promise<number> {
   const samples: number[] = []
   for (let round = 0; round < rounds; round++) {
@@ -110,14 +109,14 @@ function report(measured: ReadonlyMap<number, Measured>, rounds: number): string
   }
   const seconds = (value: number): string => `${(value / 1000).toFixed(2)} s`
   const rows = [
-    row('connect to the first picture', (each) => each.firstPicture, seconds),
-    row('connect to the first list over REST', (each) => each.firstList, seconds),
-    row('the same list again', (each) => each.listAgain, seconds),
+    row('from connect to full sync', (each) => each.firstPicture, seconds),
+    row('from connect to first REST list', (each) => each.firstList, seconds),
+    row('repeated list', (each) => each.listAgain, seconds),
     row('`docker service ls`', (each) => each.dockerList, seconds),
     row(
-      'idle with a watcher, of one processor',
+      'idle CPU with a viewer (of one core)',
       (each) => each.idleCpu,
-      (value) => `${value.toFixed(1)} %`,
+      (value) => `${value.toFixed(1)}%`,
     ),
     row(
       'memory',
@@ -133,7 +132,7 @@ function report(measured: ReadonlyMap<number, Measured>, rounds: number): string
 
 ${table(['', ...[...measured.keys()].map((services) => `${services} services`), 'ratio'], rows)}
 ${beside}
-The demo engine with a node for ${servicesPerNode} services, in a process of its own; ${rounds} readings of each list, their median. The watcher comes after the first list, and looks on as the overview does, figures included; from ${settleMs / 1000} s later it is measured for ${watchMs / 1000} s.
+The demo engine has one node per ${servicesPerNode} services and runs in a separate process. Repeated lists show the median of ${rounds} requests. After the first list, a viewer makes the same requests as the overview page, including metrics. Idle CPU is measured after ${settleMs / 1000} s, for ${watchMs / 1000} s.
 
 ${machine(large.dockerList === null ? '' : `, ${execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()}`)}
 `

@@ -1,5 +1,5 @@
-// How long it takes from "Run" to a verified swarm of five, three of them managers: this app's set-up, and the same done by a
-// shell script with the docker command over ssh; in turn in one run, on the same hosts, each time from no swarm.
+// Times the setup from "Run" to a verified five-node swarm with three managers, against a shell script that
+// uses the Docker CLI over SSH. The methods alternate on the same hosts, which are reset each time.
 import { execFile } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, release, tmpdir, totalmem } from 'node:os'
@@ -18,12 +18,12 @@ const managers = 3
 const names = ['node1', 'node2', 'node3', 'node4', 'node5']
 const image = 'registry.lab:5000/web:1.0'
 
-/** @param rounds how often each way sets the machines up (default 5) */
+/** @param rounds setups per method (default 5) */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   const lacking = await installMissing()
   const obstacle = await whyNoLab()
   if (obstacle !== null)
-    throw new Error(`No lab can run here: ${obstacle}${lacking === null ? '' : ` (${lacking})`}.`)
+    throw new Error(`Cannot start a lab: ${obstacle}${lacking === null ? '' : ` (${lacking})`}.`)
   const lab = await freshLab({ hosts: names.length })
   const control = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   try {
@@ -61,7 +61,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   }
 }
 
-/** Milliseconds from Run to done; the machines were checked before, as the script's author knows his. */
+/** Returns the milliseconds from "Run" to done. The server checks are not timed, because the script has none. */
 async function bySwarmdeck(lab: FreshLab): Promise<number> {
   const app = await testApp({ env: {} })
   try {
@@ -94,7 +94,7 @@ async function bySwarmdeck(lab: FreshLab): Promise<number> {
     await setup.run({ id }, context)
     const { state } = await until(app, id, (each) => each.state !== 'running')
     const took = performance.now() - start
-    if (state !== 'done') throw new Error(`the set-up is ${state}: see its operation`)
+    if (state !== 'done') throw new Error(`The setup ended in state ${state}. See its operation for details.`)
     return took
   } finally {
     await app.close()
@@ -112,7 +112,7 @@ async function until(app: App, id: string, holds: (setup: Setup) => boolean): Pr
   } finally {
     stopped.abort()
   }
-  throw new Error('the set-up did not get there within 3 min')
+  throw new Error('The setup did not reach the expected state within 3 minutes.')
 }
 
 async function byHand(lab: FreshLab, ssh: string): Promise<number> {
@@ -125,7 +125,7 @@ async function byHand(lab: FreshLab, ssh: string): Promise<number> {
   return performance.now() - start
 }
 
-/** Both must end in the same: five nodes ready, three of them managers. */
+/** Every method must produce five ready nodes, three of them managers. */
 async function checkSwarm(lab: FreshLab): Promise<void> {
   const nodes = await lab.exec('node1', 'docker', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}')
   const lines = nodes.trim().split('\n')
@@ -135,7 +135,7 @@ async function checkSwarm(lab: FreshLab): Promise<void> {
     leading !== managers ||
     !lines.every((line) => line.startsWith('Ready'))
   )
-    throw new Error(`not the swarm that was asked for:\n${nodes}`)
+    throw new Error(`The swarm does not have the expected nodes:\n${nodes}`)
 }
 
 type Row = { readonly name: string; readonly figures: ReturnType<typeof figuresOf> }
@@ -148,15 +148,15 @@ function report(rows: readonly Row[], rounds: number, engine: string): string {
     milliseconds(figures.p95),
     index === 0 ? '1' : `${(figures.median / app).toFixed(1)} ×`,
   ])
-  return `# From "Run" to a verified swarm of five
+  return `# From "Run" to a verified five-node swarm
 
-${table(['way', 'median', 'p95', 'ratio'], cells)}
+${table(['method', 'median', 'p95', 'ratio'], cells)}
 
-- ${rows[1]!.name}: ${(rows[1]!.figures.median / app).toFixed(1)} times as long as Swarmdeck (aim: Swarmdeck is faster).
+- ${rows[1]!.name}: ${(rows[1]!.figures.median / app).toFixed(1)} times as long as Swarmdeck (target: Swarmdeck is faster).
 
-${rounds} samples a way, the ways taking turns in one run on the same five hosts, each time from no swarm. Three managers one at a time, two
-workers together, every node ready, an overlay round trip between every pair of nodes, nothing left behind. Both ways knew the machines before: Swarmdeck's
-checks, which the script does not do, are not counted.
+${rounds} samples per method, alternating in one run on the same five hosts, which are reset each time. Three managers join one at a time and two
+workers in parallel. Each method waits until every node is ready, tests the overlay network between every pair of nodes and cleans up. Swarmdeck's
+server checks are not timed, because the script has none.
 
 Machine: ${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release()}, Node ${process.versions.node}, Engine ${engine};
 load average ${loadavg()[1]?.toFixed(1)} over the last 5 minutes. ${new Date().toISOString().slice(0, 10)}.

@@ -1,5 +1,5 @@
-// How long planning and deploying a stack takes over SSH: this app against `docker -H ssh:// stack deploy` of the same file, in
-// turn in one run. Both are timed until every service is accepted, which is when the docker command returns.
+// Times planning and deploying a stack over SSH, against `docker -H ssh:// stack deploy` with the same file.
+// Both are timed until Docker has accepted every service, which is when the CLI returns.
 import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
@@ -16,7 +16,7 @@ const execute = promisify(execFile)
 const stack = 'benchst'
 const servicesOf = Number(process.env['BENCH_SERVICES'] ?? 20)
 
-/** Twenty services on two networks, with what stacks usually have; none runs a task, so that the nodes' work is not timed. */
+/** A typical stack on two networks. It has no replicas, so that the nodes' work is not timed. */
 const compose = (version: string): string => `version: "3.8"
 services:
 ${Array.from(
@@ -38,12 +38,12 @@ ${Array.from(
 
 interface Way {
   readonly name: string
-  /** Until all services of the file are accepted. */
+  /** Resolves when Docker has accepted all services. */
   deploy(text: string): Promise<void>
   close(): Promise<unknown>
 }
 
-/** @param rounds how often each way deploys the stack anew and then updates it (default 5) */
+/** @param rounds how many times each method creates and then updates the stack (default 5) */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   const lab = await findLab()
   const { folder } = lab
@@ -141,10 +141,10 @@ function report(
     `${(updated[index]!.median / updated[0]!.median).toFixed(1)} ×`,
   ])
   return [
-    `# Plan and deploy of a stack of ${servicesOf} services, over SSH`,
+    `# Planning and deploying a stack of ${servicesOf} services over SSH`,
     '',
     `Medians of ${rounds} rounds, until every service is accepted; images are looked up in their registry each time.`,
-    `${cpus().length} processors (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
+    `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
     '',
     table(['', 'all new', 'ratio', 'all updated', 'ratio'], rows),
     '',

@@ -1,5 +1,5 @@
-// Typing in a stack's file of a megabyte: how long each key takes to be on the screen, what the page's thread does for it, and how
-// long the program answers nobody while it checks the file.
+// Measures typing in a 1 MB stack file: the latency of each key, the page's main-thread tasks, and how long
+// validating the file blocks the main process.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -18,14 +18,14 @@ const sizes = [10_000, 990_000]
 const keyMs = 120
 
 interface Typed {
-  /** From the key to the next frame, milliseconds. */
+  /** Milliseconds from a key press to the next frame. */
   readonly keys: Figures
   readonly longestTask: number
-  /** The longest that the program took to answer a small question meanwhile, milliseconds. */
+  /** The slowest response to a small request during typing, in milliseconds. */
   readonly answer: number
 }
 
-/** @param rounds how many keys are typed into each file, times 20 (default 3) */
+/** @param rounds key presses per file, in multiples of 20 (default 3) */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
   const folders = freshFolders()
@@ -60,14 +60,14 @@ async function typeInto(page: Page, client: Client, id: string, size: number, ke
   const code = page.getByRole('textbox', { name: 'compose.yml' })
   await code.getByText('web-3:').click()
   await page.keyboard.press('End')
-  // The file is checked as it was opened.
+  // Let the initial validation finish.
   await pause(5000)
   await page.evaluate(watchKeys)
   const typing = new AbortController()
   const answer = longestAnswer(client, typing.signal)
   const { tasks } = await recordTasks(page, async () => {
     for (let key = 0; key < keys; key++) {
-      // A pause now and then, in which the page and the program look at the whole file
+      // Occasional pauses make the page and the main process validate the whole file.
       await pause(key % 20 === 19 ? 4000 : keyMs)
       await page.keyboard.press(key % 20 === 0 ? 'Enter' : 'x')
     }
@@ -86,7 +86,7 @@ function watchKeys(): void {
   Reflect.set(window, 'keyTimes', times)
   const note = ({ timeStamp }: KeyboardEvent): void => {
     requestAnimationFrame(() => {
-      // After the frame is drawn
+      // Runs after the frame is painted.
       setTimeout(() => times.push(performance.now() - timeStamp))
     })
   }
@@ -131,16 +131,16 @@ function report(typed: ReadonlyMap<number, Typed>, rounds: number): string {
     ...all.map((each) => `${of(each).toFixed(0)} ms`),
   ]
   const rows = [
-    row('from a key to the frame that shows it, median', ({ keys }) => keys.median),
+    row('key press to frame, median', ({ keys }) => keys.median),
     row('p95', ({ keys }) => keys.p95),
-    row('longest task of the page, on the processor', ({ longestTask }) => longestTask),
-    row('longest answer of the program meanwhile', ({ answer }) => answer),
+    row('longest page task (CPU time)', ({ longestTask }) => longestTask),
+    row('slowest response from the main process', ({ answer }) => answer),
   ]
-  return `# Typing in a stack's file
+  return `# Typing in a stack file
 
 ${table(['', ...[...typed.keys()].map((size) => `${size / 1000} kB`)], rows)}
 
-\`npm run bench -- typing\`: ${rounds * 20} keys a file, one each ${keyMs} ms, with a pause of 4 s after 20 keys, in which the file is checked.
+\`npm run bench -- typing\`: ${rounds * 20} keys per file, one every ${keyMs} ms, with a 4 s pause after every 20 keys, during which the file is validated.
 
 ${machine()}
 `

@@ -1,11 +1,11 @@
-// The whole application, connected to a lab as it stays connected while somebody works with it.
+// Starts the whole application with an open connection to a lab, as during normal use.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { hostKeyOf } from '../../src/main/core/ssh/hostKeys.ts'
 import { appAt, type LabApp } from '../../src/testing/lab/labApp.ts'
 import type { LabInUse } from './findLab.ts'
 
-/** @param hosts so many of the lab's host keys are known */
+/** @param hosts the number of lab hosts whose keys are trusted */
 export async function connectedApp({ folder, net }: LabInUse, hosts = 1): Promise<LabApp> {
   const keyOf = (node: number): string =>
     readFileSync(join(folder, `node${node}`, 'host_key.pub'), 'utf8').split(' ')[1] ?? ''

@@ -1,12 +1,12 @@
-// A process of its own that passes TCP connections on, each byte held back on the way there and on the way back.
-// Arguments: the delay of one way in milliseconds, then targets as host:port; `echo` is answered by the proxy itself.
+// A standalone TCP proxy that delays all data in both directions.
+// Arguments: the one-way delay in milliseconds, then targets as host:port. The target `echo` is an echo server.
 // Prints one line of JSON: the local ports, in the order of the targets.
 import net from 'node:net'
 
 const [delay = '0', ...targets] = process.argv.slice(2)
 const oneWayMs = Number(delay)
 
-/** Writes what arrives `ms` later, in order; ends and errors are passed on. */
+/** Forwards data in order after `ms`, and propagates closes and errors. */
 function pass(from: net.Socket, to: net.Socket, ms: number): void {
   const later = (act: () => void): void => {
     if (ms === 0) act()
@@ -46,5 +46,5 @@ const ports = await Promise.all(
   ),
 )
 console.log(JSON.stringify(ports))
-// The parent's end is this one's end.
+// Exit when the parent does.
 process.stdin.on('end', () => process.exit(0)).resume()

@@ -1,5 +1,5 @@
-// Demo engines in one process of their own, so that their work is not counted. Started by `fork` with their number, nodes and services;
-// says their sockets.
+// Runs demo engines in a separate process, so that their work is not measured. Fork it with the numbers of
+// engines, nodes and services. It sends the socket paths to its parent.
 import { startDemoEngine } from '../../src/demo/engine.ts'
 
 const [count = 1, nodes = 5, services = 12] = process.argv.slice(2).map(Number)

@@ -1,23 +1,20 @@
-// Median and p95 of samples in milliseconds, and how they are written.
-
 export interface Figures {
   readonly count: number
   readonly median: number
   readonly p95: number
 }
 
-/** Nearest-rank quantiles of at least one sample. */
+/** Uses nearest-rank quantiles. Needs at least one sample. */
 export function figuresOf(samples: readonly number[]): Figures {
   const sorted = [...samples].sort((a, b) => a - b)
   const at = (part: number): number => sorted[Math.max(0, Math.ceil(sorted.length * part) - 1)] ?? Number.NaN
   return { count: sorted.length, median: at(0.5), p95: at(0.95) }
 }
 
-/** Milliseconds with as many digits as they deserve. */
 export const milliseconds = (value: number): string =>
   `${value < 10 ? value.toFixed(2) : value.toFixed(1)} ms`
 
-/** Rows as a Markdown table; it reads well in a terminal too. */
+/** Pads the columns so that the Markdown is also readable in a terminal. */
 export function table(head: readonly string[], rows: ReadonlyArray<readonly string[]>): string {
   const widths = head.map((cell, column) =>
     Math.max(cell.length, ...rows.map((row) => row[column]?.length ?? 0)),

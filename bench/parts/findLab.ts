@@ -1,4 +1,4 @@
-// The lab that SWARMDECK_LAB names, else one of the bench's own.
+// Uses the lab in SWARMDECK_LAB if it is set, and otherwise starts one.
 import { installMissing } from '../../scripts/debianPackages.ts'
 import { startLab, whyNoLab } from '../../scripts/labControl.ts'
 
@@ -8,13 +8,13 @@ export interface LabInUse {
   down(): void
 }
 
-/** @param hosts how many a lab of its own has; the usual number where left out */
+/** @param hosts overrides the default number of hosts if a new lab is started */
 export async function findLab(hosts?: number): Promise<LabInUse> {
   const { SWARMDECK_LAB: folder, SWARMDECK_LAB_NET: range } = process.env
   if (folder && range) return { folder, net: range, down: () => {} }
   const lacking = await installMissing()
   const obstacle = await whyNoLab()
   if (obstacle !== null)
-    throw new Error(`No lab can run here: ${obstacle}${lacking === null ? '' : ` (${lacking})`}.`)
+    throw new Error(`Cannot start a lab: ${obstacle}${lacking === null ? '' : ` (${lacking})`}.`)
   return startLab({ name: 'bench', range: 200, ...(hosts === undefined ? {} : { hosts }) })
 }

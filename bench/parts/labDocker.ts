@@ -1,10 +1,10 @@
-// The docker command with an ssh:// host of a lab; the ssh that it calls is given the lab's key.
+// An environment for running `docker -H ssh://` against a lab, with an ssh wrapper that supplies the lab's key.
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 
 export interface LabDocker {
-  /** A folder of its own. */
+  /** A temporary folder. */
   readonly home: string
   readonly env: NodeJS.ProcessEnv
   readonly close: () => void

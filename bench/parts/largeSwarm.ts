@@ -1,4 +1,4 @@
-// A large swarm of the demo engine and the application on it, each in a process of its own.
+// Starts a large demo swarm and the application, in separate processes.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,34 +9,34 @@ import { createInterface } from 'node:readline'
 import { startMeasuredApp } from './measured.ts'
 
 export const sizes = [1_000, 10_000] as const
-/** With some ten replicas each, that makes 200 tasks a node. */
+/** At about ten replicas per service, this gives 200 tasks per node. */
 export const servicesPerNode = 20
 
 export interface LargeSwarm {
-  /** Of the engine. */
+  /** The demo engine's socket path. */
   readonly socket: string
   readonly app: ChildProcess
-  /** Of the browser host. */
+  /** The browser host's URL. */
   readonly address: string
   readonly close: () => Promise<void>
 }
 
 export interface LargeSwarmOptions {
   readonly services: number
-  /** The folder of the built pages; left out: the host answers without them. */
+  /** The folder of the built renderer. If omitted, the host runs without the interface. */
   readonly pages?: string
-  /** Options of Node for the application. */
+  /** Node.js options for the application process. */
   readonly execArgv?: readonly string[]
 }
 
-/** Linux shares processors out among sessions first, and then among threads. @param pid of a session of its own */
+/** Linux divides CPU time among sessions first, then among threads. The process must have its own session. */
 function giveWay(pid: number): void {
   const threads = existsSync(`/proc/${pid}/task`) ? readdirSync(`/proc/${pid}/task`).map(Number) : [pid]
   for (const thread of threads) setPriority(thread, 19)
   if (existsSync(`/proc/${pid}/autogroup`)) writeFileSync(`/proc/${pid}/autogroup`, '19')
 }
 
-/** Resolves once both answer. */
+/** Resolves once the demo engine and the application both respond. */
 export async function startLargeSwarm(options: LargeSwarmOptions): Promise<LargeSwarm> {
   const { services, pages, execArgv = [] } = options
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-large-'))
@@ -44,7 +44,7 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   const engine = spawn(
     process.execPath,
     [
-      // In a session of its own, Ctrl-C does not reach it.
+      // Ctrl-C does not reach a detached process, so it has to exit with its parent.
       '--import=data:text/javascript,process.once("disconnect", () => process.exit())',
       join(import.meta.dirname, '..', '..', 'src', 'demo', 'main.ts'),
       `--nodes=${services / servicesPerNode}`,
@@ -66,9 +66,9 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   }
   try {
     await once(createInterface(engine.stdout!), 'line')
-    // It has caught up with the time that its start took once it answers.
+    // Once the engine responds, its simulation has caught up with the time spent starting.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
-    // Beside a browser it stands for a manager, which has processors of its own.
+    // A real manager would not compete with the browser for CPU.
     if (pages !== undefined && engine.pid !== undefined) giveWay(engine.pid)
     const words = pages === undefined ? [socket] : [socket, pages]
     const started = await startMeasuredApp(words, execArgv)
@@ -80,6 +80,6 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   }
 }
 
-/** What was measured on, for the end of a report. */
+/** Describes the hardware and software for the footer of a report. */
 export const machine = (more = ''): string =>
   `Machine: ${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release()}, Node ${process.versions.node}${more}; load average ${loadavg()[1]?.toFixed(1)} over the last 5 minutes. ${new Date().toISOString().slice(0, 10)}.`

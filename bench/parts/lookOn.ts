@@ -1,8 +1,7 @@
-// A user who has a cluster open and looks at it.
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '../../src/shared/contract/index.ts'
 
-/** Looks on as the overview does, at the figures too; resolves with the first picture. */
+/** Makes the same requests as the overview page, including metrics. Resolves once the cluster is synced. */
 export async function lookOn(client: Client, connectionId: string, signal: AbortSignal): Promise<void> {
   const look = async (stream: AsyncIterable<unknown>): Promise<void> => {
     for await (const _ of stream);

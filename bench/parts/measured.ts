@@ -1,4 +1,4 @@
-// The start of measuredApp.ts, what it has spent, and its end.
+// Starts and stops measuredApp.ts, and reads its resource usage.
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ const spent = z.object({ cpu: z.number(), memoryBytes: z.number(), heapBytes: z.
 const bundled = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'swarmdeck-bench')
 let building: Promise<unknown> | undefined
 
-/** Bundled as the installed program is: to run the sources, Node keeps a compiler in each thread. */
+/** Bundles the app like a release. To run TypeScript sources, Node would keep a compiler in every thread. */
 export async function startMeasuredApp(
   words: readonly string[],
   execArgv: readonly string[] = [],
@@ -46,7 +46,7 @@ export async function spentBy(app: ChildProcess): Promise<Spent> {
   return spent.parse((await answer)[0])
 }
 
-/** Lets a forked process end by itself. */
+/** Disconnects from a forked process and waits for it to exit. */
 export async function endProcess(child: ChildProcess): Promise<void> {
   if (!child.connected) return
   child.disconnect()

@@ -1,16 +1,16 @@
-// The browser host as a process of its own, on a demo engine that runs elsewhere: what it costs is the application's alone.
-// Started by `fork` with the engine's socket (several with commas, for one connection after the other) and, if it is to show them, the folder of the built pages; says its address, and its figures whenever it is asked.
+// Runs the browser host apart from the demo engine, so that only the application is measured.
+// Fork it with comma-separated engine sockets (one per connection, in order) and, optionally, the folder of
+// the built renderer. It sends its address to the parent, then replies to each message with its resource usage.
 import '../../src/main/core/platform/smallHeap.ts'
 import { loadAssets } from '../../src/main/server/assets.ts'
 import { startTestHost } from '../../src/testing/server/webHostFixture.ts'
 import { testApp } from '../../src/testing/appFixture.ts'
 
-/** Of the process so far. */
 export interface Spent {
-  /** Milliseconds. */
+  /** CPU time since the process started, in milliseconds. */
   readonly cpu: number
   readonly memoryBytes: number
-  /** Of JavaScript objects; with `--expose-gc`, of those that are still in use. */
+  /** With `--expose-gc`, this counts only live objects. */
   readonly heapBytes: number
 }
 

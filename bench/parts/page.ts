@@ -1,5 +1,5 @@
-// A page in a real Chromium, and what its own thread does. Other work on the machine lengthens a frame, but not the processor time
-// of a task.
+// Opens a page in Chromium and traces its main thread. Unlike frame times, the CPU time of a task is not
+// affected by other load on the machine.
 import { chromium, type Page } from '@playwright/test'
 import { z } from 'zod'
 import { chromiumFlags, findChromium } from '../../e2e/chromium.ts'
@@ -20,18 +20,18 @@ const traceEvent = z.object({
   name: z.string(),
   pid: z.number(),
   tid: z.number(),
-  /** Microseconds on the processor. */
+  /** CPU time in microseconds. */
   tdur: z.number().optional(),
   args: z.object({ name: z.unknown().optional() }).optional(),
 })
 
-/** Runs something and tells how long each task of the page's thread was on the processor meanwhile, in milliseconds. */
+/** Records the CPU time of each main-thread task during `run`, in milliseconds. */
 export async function recordTasks<T>(
   page: Page,
   run: () => Promise<T>,
 ): Promise<{ readonly result: T; readonly tasks: readonly number[] }> {
   const browser = page.context().browser()
-  if (browser === null) throw new Error('The page has no browser of its own.')
+  if (browser === null) throw new Error('The page is not attached to a browser.')
   const session = await browser.newBrowserCDPSession()
   const events: z.infer<typeof traceEvent>[] = []
   session.on('Tracing.dataCollected', ({ value }) => {

@@ -1,18 +1,18 @@
-// How long the pages of a swarm take to answer, in a real Chromium: from the click or key to the frame that shows what it asked for.
+// Times interactions in Chromium, from the click or key press to the frame that shows the result.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { CDPSession, Page } from '@playwright/test'
 import { figuresOf, type Figures } from './figures.ts'
 
 export interface PageTimesOptions {
-  /** Of the cluster's pages, as in http://127.0.0.1:4000/#/c/demo */
+  /** The base URL of the cluster's pages, such as http://127.0.0.1:4000/#/c/demo */
   readonly cluster: string
   readonly rounds: number
-  /** Where a CPU profile of each step goes; null: none. */
+  /** The folder for each step's CPU profile. Null disables profiling. */
   readonly profiles: string | null
 }
 
-/** An attribute, or else the text, of all elements that a selector finds. */
+/** An attribute of all matching elements, or their text if no attribute is given. */
 interface Watched {
   readonly selector: string
   readonly attribute?: string
@@ -20,10 +20,9 @@ interface Watched {
 
 interface Step {
   readonly name: string
-  /** Brings the page to where the step begins. */
   readonly before?: (page: Page) => Promise<unknown>
   readonly act: (page: Page) => Promise<unknown>
-  /** What is another once the step is done. */
+  /** The step is done when this content changes. */
   readonly watched: Watched
   readonly after?: (page: Page) => Promise<unknown>
 }
@@ -103,15 +102,15 @@ const steps: readonly Step[] = [
 ]
 
 export interface StepTimes extends Figures {
-  /** With compiling the page's code, and working out what is kept afterwards. */
+  /** The first run, which includes compiling the page's code and filling caches. */
   readonly first?: number
 }
 
-/** Pixels a second: as a quick hand scrolls, and as fast as rows can still be read. */
+/** Fast scrolling, and the highest speed at which rows can still be read. */
 const quickly = 4_000
 const readably = 1_000
 
-/** Each step by name, then the frames while the services scroll, and those of a page of plain text beside them. */
+/** Returns the times of each step by name, plus frame times for scrolling the service list and plain text. */
 export async function timePages(
   page: Page,
   options: PageTimesOptions,
@@ -120,7 +119,7 @@ export async function timePages(
   const devtools = await page.context().newCDPSession(page)
   await page.goto(`${cluster}/services`)
   await page.getByRole('grid', { name: 'Services' }).waitFor({ timeout: 120_000 })
-  // The services are shown before their tasks are read, which keeps the page busy.
+  // Services appear before their tasks have loaded, and loading the tasks keeps the page busy.
   await page.getByText('Reading the tasks').waitFor({ state: 'hidden', timeout: 120_000 })
   await page.waitForTimeout(5_000)
   const times = new Map<string, StepTimes>()
@@ -141,9 +140,9 @@ export async function timePages(
   await openServices(page)
   const peer = await plainText(page)
   const scrolls = [
-    { name: 'frame, scrolling readably', of: page, speed: readably, frames: [] as number[] },
-    { name: 'frame, scrolling quickly', of: page, speed: quickly, frames: [] as number[] },
-    { name: 'the same of plain text', of: peer, speed: quickly, frames: [] as number[] },
+    { name: 'frame, slow scrolling', of: page, speed: readably, frames: [] as number[] },
+    { name: 'frame, fast scrolling', of: page, speed: quickly, frames: [] as number[] },
+    { name: 'frame, fast scrolling of plain text', of: peer, speed: quickly, frames: [] as number[] },
   ]
   if (profiles !== null) await startProfile(devtools)
   for (let round = 0; round < rounds; round += 1)
@@ -154,7 +153,7 @@ export async function timePages(
   return times
 }
 
-/** What this machine and browser need for scrolling by themselves: lines that are all there, and no script. */
+/** The scrolling baseline for this computer and browser: static text without scripts. */
 async function plainText(beside: Page): Promise<Page> {
   const page = await beside.context().browser()!.newPage({ viewport: beside.viewportSize() })
   const lines = Array.from({ length: 1_000 }, (_, index) => `Running shop_web_${index} 3/3 `.repeat(5))
@@ -181,7 +180,7 @@ async function answerTime(page: Page, { act, watched }: Step): Promise<number> {
           requestAnimationFrame(check)
           return
         }
-        // The message comes once this frame is drawn.
+        // The message arrives after this frame is painted.
         const { port1, port2 } = new MessageChannel()
         port1.addEventListener('message', () => resolve(performance.now() - began!))
         port1.start()
@@ -195,7 +194,7 @@ async function answerTime(page: Page, { act, watched }: Step): Promise<number> {
   return await answer.evaluate(({ done }) => done)
 }
 
-/** Milliseconds from each frame to the next, with the wheel turning for three seconds from the top. */
+/** Returns the milliseconds between frames while scrolling from the top for three seconds. */
 async function framesOfScrolling(page: Page, speed: number): Promise<readonly number[]> {
   const devtools = await page.context().newCDPSession(page)
   await page.getByRole('grid').evaluate((grid) => {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What an administrator would write: fresh machines to a swarm whose overlay is proved between all nodes, with the docker
-# command over ssh. Managers one at a time, workers together, tests from all nodes together.
+# The baseline for the setup benchmark: creates a swarm on fresh servers with the Docker CLI over SSH, then tests
+# the overlay network between all nodes. Managers join one at a time; workers and tests run in parallel.
 #   setupByHand.sh MANAGERS IMAGE HOST…      SSH_COMMAND holds the ssh command with its options
 set -euo pipefail
 managers=$1 image=$2; shift 2
@@ -14,7 +14,7 @@ worker_token=$(on "$first" docker swarm join-token -q worker)
 
 for ((i = 1; i < managers; i++)); do
   on "${hosts[$i]}" docker swarm join --token "$manager_token" --advertise-addr "${hosts[$i]}" "$first:2377" >/dev/null
-  # The next one only joins once this one counts.
+  # Wait until this manager is reachable before the next one joins.
   until [ "$(on "$first" docker node ls --format "'$format_all_ready'" | grep -cE '^Ready (Leader|Reachable)$')" = $((i + 1)) ]; do sleep 0.5; done
 done
 for ((i = managers; i < ${#hosts[@]}; i++)); do
@@ -36,7 +36,7 @@ for host in "${hosts[@]}"; do
   on "$host" "for address in ${addresses[*]}; do docker exec $container sh -c \"printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 3 \$address 8080\" | grep -q well || exit 1; done" &
   tests+=($!)
 done
-for test in "${tests[@]}"; do wait "$test" || { echo "a pair of nodes cannot talk over the overlay" >&2; exit 1; }; done
+for test in "${tests[@]}"; do wait "$test" || { echo "a pair of nodes cannot reach each other over the overlay network" >&2; exit 1; }; done
 
 on "$first" docker service rm by-hand >/dev/null
 until on "$first" docker network rm by-hand >/dev/null 2>&1; do sleep 0.5; done

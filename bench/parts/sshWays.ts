@@ -1,4 +1,4 @@
-// The three ways to list services over SSH that are compared, each doing one request at one node.
+// The three methods of listing services over SSH that bench/link.ts compares.
 import { execFile } from 'node:child_process'
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,18 +14,18 @@ const execute = promisify(execFile)
 export interface Target {
   readonly host: string
   readonly port: number
-  /** The line of the node's host key file. */
+  /** The content of the node's public host key file. */
   readonly hostKey: string
 }
 
 export interface Way {
   readonly name: string
-  /** Lists the services at one node; resolves to how many there are. */
+  /** Lists the services on one node and returns their count. */
   list(target: number): Promise<number>
   close(): Promise<void>
 }
 
-/** This app: one ssh2 client a node, reused. */
+/** Swarmdeck reuses one ssh2 client per node. */
 export async function appWay(targets: readonly Target[], key: string): Promise<Way> {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const links = targets.map(
@@ -69,13 +69,13 @@ export function dockerodeWay(targets: readonly Target[], key: string): Way {
       new Dockerode({ protocol: 'ssh', host, port, username: 'root', sshOptions: { privateKey } }),
   )
   return {
-    name: 'dockerode, its own ssh',
+    name: 'dockerode with built-in SSH',
     list: async (target) => (await clients[target]!.listServices({ status: true })).length,
     close: () => Promise.resolve(),
   }
 }
 
-/** The docker command with an ssh:// host; the ssh it calls is given the lab's key. */
+/** Runs `docker -H ssh://` with an ssh wrapper that supplies the lab's key. */
 export function commandWay(targets: readonly Target[], key: string): Way {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const ssh = [

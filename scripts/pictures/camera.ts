@@ -1,4 +1,4 @@
-// Takes a picture of what a page shows: light and dark, wide and, where asked, in the smallest window.
+// Takes screenshots in the light and dark themes, optionally at several window sizes.
 import { join } from 'node:path'
 import type { Page } from '@playwright/test'
 import { DesktopApp } from '../../e2e/electron/desktopApp.ts'
@@ -6,14 +6,14 @@ import type { DesktopSession } from '../../e2e/electron/session.ts'
 import { type Folders, freshFolders } from '../../e2e/fixtures/host.ts'
 
 export const wide = { width: 1440, height: 900 } as const
-/** The smallest window that the program allows. */
+/** The app's minimum window size. */
 const narrow = { width: 1024, height: 700 } as const
 const largest = { width: 2560, height: 1440 } as const
 
 export interface PictureOptions {
-  /** Also in the smallest window. */
+  /** Also capture the minimum window size. */
   readonly narrow?: boolean
-  /** Also on a whole large screen. */
+  /** Also capture a full-screen window on a large display. */
   readonly largest?: boolean
 }
 
@@ -21,21 +21,20 @@ export class Camera {
   readonly #folder: string
   readonly #wanted: ReadonlySet<string> | null
 
-  /** @param folder where the pictures go @param wanted files, as in `overview-light.png`; null: all */
+  /** @param wanted the files to write, such as `overview-light.png`, or null for all */
   constructor(folder: string, wanted: ReadonlySet<string> | null) {
     this.#folder = folder
     this.#wanted = wanted
   }
 
-  /** Whether any picture of this name is to be taken. */
   wants(name: string): boolean {
     const files = [name, `${name}-narrow`].flatMap((each) => [`${each}-light.png`, `${each}-dark.png`])
     return this.#wanted === null || files.some((file) => this.#wanted?.has(file))
   }
 
-  /** The page as it is now, in both schemes: what was opened or typed in it stays. */
+  /** Captures both themes without reloading, so open dialogs and typed text are preserved. */
   async take(page: Page, name: string, options: PictureOptions = {}): Promise<void> {
-    // What lies under the pointer looks different.
+    // Avoid hover styles.
     await page.mouse.move(2, 2)
     await this.#both(page, name)
     const others = (['narrow', 'largest'] as const).filter((size) => options[size] === true)
@@ -81,11 +80,11 @@ export async function withWindow<T>(
   }
 }
 
-/** Pages draw after their first answers; a second without one is taken for the end of it. */
+/** Pages render as responses arrive. This assumes that they have finished after a fixed delay. */
 export async function settled(page: Page): Promise<void> {
   await page.getByRole('main').first().waitFor()
   await page.waitForTimeout(1500)
 }
 
-/** After another scheme or size: the colours have changed, and charts are drawn anew. */
+/** Gives colors and charts time to update after a change of theme or size. */
 const still = (page: Page): Promise<void> => page.waitForTimeout(300)

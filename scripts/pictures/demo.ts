@@ -1,4 +1,4 @@
-// The pictures of the demo swarm: every page, and the states and dialogs worth a look.
+// Screenshots of the demo swarm: every page, plus the important states and dialogs.
 import type { Page } from '@playwright/test'
 import type { DesktopSession } from '../../e2e/electron/session.ts'
 import { ActionDialog } from '../../e2e/pages/actionDialog.ts'
@@ -23,9 +23,9 @@ import { meet, startStranger } from './stranger.ts'
 
 interface Picture {
   readonly name: string
-  /** The page of the demo's cluster, as in `services/shop_web`; one that begins with / is of the whole program. */
+  /** Relative to the demo cluster, such as `services/shop_web`, unless it starts with a slash. */
   readonly path: string
-  /** What the user does there before the picture is taken. */
+  /** Runs before the screenshot is taken. */
   readonly act?: (page: Page) => Promise<unknown>
   readonly narrow?: boolean
 }
@@ -44,7 +44,7 @@ const pictures: readonly Picture[] = [
   {
     name: 'overview',
     path: 'overview',
-    // Its first sentence waits a moment before it lets go of what has ended.
+    // The headline keeps showing a finished change for a moment.
     act: (page) => page.getByRole('heading', { name: 'is starting' }).waitFor({ state: 'hidden' }),
     narrow: true,
   },
@@ -109,9 +109,7 @@ const pictures: readonly Picture[] = [
   { name: 'stack-deploy', path: 'stacks/shop/edit', act: deployUpdate, narrow: true },
 ]
 
-/**
- * Takes them all, or the one of this name; a picture whose page cannot be brought there is named, and the rest is taken.
- */
+/** Takes all screenshots, or only the named one. Continues after a failure and returns the failure messages. */
 export const takeDemo = (session: DesktopSession, camera: Camera, only?: string): Promise<string[]> =>
   withWindow(session, async (open) => await takeAll(await open('/'), camera, only), ['--demo'])
 
@@ -144,7 +142,7 @@ async function takeAll(page: Page, camera: Camera, only: string | undefined): Pr
   return failed
 }
 
-/** Loads a page from scratch, and discards what was typed for the previous picture. */
+/** Loads a page from scratch, and discards what was typed for the previous screenshot. */
 async function reset(page: Page, place: string): Promise<void> {
   // Unlike a navigation, this does not make a changed form ask for confirmation.
   await page.evaluate((hash) => history.replaceState(history.state, '', `#${hash}`), place)
@@ -152,7 +150,7 @@ async function reset(page: Page, place: string): Promise<void> {
   await settled(page)
 }
 
-/** A little history, so that Activity and the tray have something true to show. */
+/** Runs a few actions, so that Activity and the tray have real entries. */
 async function changeSomething(screen: Screen): Promise<void> {
   const dialog = new ActionDialog(screen.page)
   await screen.goTo('services/shop_web')

@@ -1,17 +1,17 @@
-// What a reader does on a page of the demo before its picture is taken.
+// Interactions that prepare a demo page for its screenshot.
 import type { Page } from '@playwright/test'
 import { Operations } from '../../e2e/pages/operations.ts'
 
 export const press = (name: string | RegExp) => (page: Page) =>
   page.getByRole('main').getByRole('button', { name }).first().click()
 
-/** @param menu the button that opens it */
+/** @param menu the name of the button that opens the menu */
 export const fromMenu = (menu: RegExp, item: RegExp) => async (page: Page) => {
   await page.getByRole('main').getByRole('button', { name: menu }).click()
   await page.getByRole('menuitem', { name: item }).click()
 }
 
-/** Asks for a node to be removed by force, as its machine cannot be told. */
+/** Selects forced removal, because Swarmdeck cannot reach a demo node to make it leave. */
 export async function removeByForce(page: Page): Promise<void> {
   await fromMenu(/^More actions on/, /^Remove/)(page)
   await page.getByRole('dialog').getByRole('checkbox', { name: 'Remove it by force' }).check()
@@ -37,14 +37,14 @@ export async function fillForm(page: Page): Promise<void> {
   await page.getByLabel('Image', { exact: true }).fill('registry.example.com/shop/banner:1.2.0')
   await page.getByLabel('Replicas', { exact: true }).last().fill('3')
   await page.getByRole('button', { name: 'Add port' }).click()
-  await page.getByLabel('In the container').first().fill('8080')
+  await page.getByLabel('Container port').first().fill('8080')
   await page.getByRole('button', { name: 'Add constraint' }).click()
   await page.getByRole('combobox', { name: 'Constraint 1' }).fill('node.labels.disk==ssd')
   await page.keyboard.press('Escape')
   await page.getByLabel('CPU limit').fill('0.5')
 }
 
-/** Changes three settings and waits until it is known what follows. */
+/** Changes three settings and waits for the preview. */
 export async function editSettings(page: Page): Promise<void> {
   await page.getByRole('textbox', { name: 'Image', exact: true }).fill('registry.example.com/shop/web:4.11.3')
   await page.getByRole('textbox', { name: 'API_URL', exact: true }).fill('http://api:4000')
@@ -52,7 +52,7 @@ export async function editSettings(page: Page): Promise<void> {
   await page.getByText(/^3 fields change/).waitFor()
 }
 
-/** Drains the node that is open, and unfolds the list of operations while its steps run. */
+/** Drains the current node and expands the operations list while the drain is running. */
 export async function startDrain(page: Page): Promise<void> {
   await press('Drain')(page)
   const dialog = page.getByRole('dialog')
@@ -70,16 +70,16 @@ const lineDown = async (page: Page, lines: number): Promise<void> => {
   await page.keyboard.press('End')
 }
 
-/** A key that there is none of, in the first service of the file that is open. */
+/** Adds an unknown key to the first service in the editor. */
 export async function typeMistake(page: Page): Promise<void> {
   await lineDown(page, 3)
   await page.keyboard.insertText('\n    restarts: always')
   await page.getByRole('region', { name: 'Problems' }).locator('[data-severity=error]').first().waitFor()
 }
 
-/** Another tag for the first service, one service more, and the plan of both. */
+/** Changes the first service's tag, adds a service and opens the plan. */
 export async function planUpdate(page: Page): Promise<void> {
-  // What an earlier picture typed is there again: the editor keeps it over a reload.
+  // The editor restores its draft after a reload, so an earlier screenshot may have made these edits.
   const isTyped = (await page.getByRole('main').locator('.cm-line', { hasText: 'banner:' }).count()) > 0
   if (!isTyped) {
     await lineDown(page, 4)
@@ -90,10 +90,10 @@ export async function planUpdate(page: Page): Promise<void> {
     )
   }
   await press('Plan')(page)
-  await page.getByRole('status', { name: 'What deploying does' }).waitFor({ timeout: 60_000 })
+  await page.getByRole('status', { name: 'Plan summary' }).waitFor({ timeout: 60_000 })
 }
 
-/** Deploys that plan; the picture shows it under way. */
+/** Returns while the deploy is still in progress. */
 export async function deployUpdate(page: Page): Promise<void> {
   await planUpdate(page)
   await press('Deploy shop')(page)

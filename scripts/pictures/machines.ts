@@ -1,4 +1,4 @@
-// The pictures that need real machines: a set-up from the first machine to the finished swarm, and a swarm in trouble.
+// Screenshots that need real servers: the setup wizard and failure scenarios.
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,10 +11,9 @@ import { type Camera, withWindow } from './camera.ts'
 import { takeSetup } from './setup.ts'
 import { takeNoSwarm, takeTrouble } from './trouble.ts'
 
-/** From fresh machines to a swarm, and that swarm in trouble. */
 export const takeMachines = (session: DesktopSession, camera: Camera): Promise<void> =>
   onLab(session, { hosts: 3, more: { node4: 'bare' } }, async (machines) => {
-    // In an app of its own, because the setup needs this machine without a saved connection.
+    // Uses a separate app instance, because the setup needs this server to have no saved connection.
     await withWindow(session, async (open, { data }) => {
       const id = saveConnection(data, { name: 'edge-1', endpoint: machines.ssh('node3') })
       await takeNoSwarm({ page: await open(`/c/${id}/overview`), machines, camera })
@@ -26,7 +25,7 @@ export const takeMachines = (session: DesktopSession, camera: Camera): Promise<v
     })
   })
 
-/** Only the trouble, on a swarm that is there: some minutes less. */
+/** Skips the setup wizard, which saves a few minutes. */
 export const takeTroubleAlone = (session: DesktopSession, camera: Camera): Promise<void> =>
   onLab(session, { hosts: 3, managers: 3 }, (machines) =>
     withWindow(session, async (open, { home, data }) => {
@@ -36,7 +35,7 @@ export const takeTroubleAlone = (session: DesktopSession, camera: Camera): Promi
     }),
   )
 
-/** Works on a lab of its own; where none can run it says so and leaves the pictures that are there. */
+/** Runs `take` on a new lab. If no lab can start, prints the reason and keeps the existing screenshots. */
 async function onLab(
   session: DesktopSession,
   options: FreshLabOptions,
@@ -44,7 +43,7 @@ async function onLab(
 ): Promise<void> {
   const lacking = (await noLab()) ?? (options.more === undefined ? null : noBase('bare'))
   if (lacking !== null) {
-    process.stderr.write(`The pictures that need real machines stay as they are: ${lacking}\n`)
+    process.stderr.write(`Skipped the screenshots that need real servers: ${lacking}\n`)
     return
   }
   const machines = await freshLab(options)
@@ -56,7 +55,7 @@ async function onLab(
   }
 }
 
-/** The keys of all hosts, as whoever logs in there has them: without a set-up nobody was asked about them. */
+/** Writes known_hosts, because without the setup wizard the host keys were never confirmed. */
 function know(machines: FreshLab, hosts: number, home: string): void {
   const lines = Array.from({ length: hosts }, (_, index) => {
     const node = `node${index + 1}`
@@ -66,7 +65,7 @@ function know(machines: FreshLab, hosts: number, home: string): void {
   writeFileSync(join(home, '.ssh', 'known_hosts'), lines.join(''), { mode: 0o600 })
 }
 
-/** Why no lab can run on this machine; null where one can. */
+/** Returns the reason that a lab cannot start, or null if it can. */
 async function noLab(): Promise<string | null> {
   try {
     await promisify(execFile)(join(root, 'e2e', 'lab', 'lab.sh'), ['check'])

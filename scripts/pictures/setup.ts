@@ -1,4 +1,5 @@
-// The two pages of a set-up: four machines, one of them without Docker and one behind a rule, to a swarm of three managers.
+// Screenshots of the setup wizard. It starts with four servers (one without Docker, one with a blocked port)
+// and ends with three managers.
 import { SetupPages } from '../../e2e/pages/setupPages.ts'
 import { settled } from './camera.ts'
 import { goTo, patience, type Stage } from './stage.ts'
@@ -15,7 +16,7 @@ export async function takeSetup({ page, machines, camera }: Stage): Promise<void
   await camera.take(page, 'setup-machines', { narrow: true })
 
   await setup.check(...nodes.map((node) => `ssh -i ${machines.key} root@${machines.address(node)}`))
-  await page.getByText('First connection to 4 machines').waitFor(patience)
+  await page.getByText('First connection to 4 servers').waitFor(patience)
   await settled(page)
   await camera.take(page, 'setup-keys', { narrow: true })
   await setup.compareKeys(4)
@@ -23,7 +24,7 @@ export async function takeSetup({ page, machines, camera }: Stage): Promise<void
   await camera.take(page, 'setup-checking')
   await page.getByRole('checkbox', { name: /^Open 4789\/udp/ }).waitFor(patience)
   await page.getByLabel('Name', { exact: true }).fill('prod-eu')
-  // The frame of what was typed into is not part of the picture.
+  // Remove the focus ring from the input.
   await setup.headline.click()
   await settled(page)
   await camera.take(page, 'setup-check', { narrow: true })
@@ -31,14 +32,14 @@ export async function takeSetup({ page, machines, camera }: Stage): Promise<void
 
   const place = new URL(page.url()).hash.slice(1)
   await goTo(page, '/')
-  await page.getByRole('table', { name: 'Set-ups' }).waitFor(patience)
+  await page.getByRole('table', { name: 'Setups' }).waitFor(patience)
   await settled(page)
   await camera.take(page, 'welcome-draft')
   await goTo(page, place.replace('check', 'machines'))
-  await page.getByRole('button', { name: 'Take out node4' }).click(patience)
-  await page.getByRole('button', { name: 'Check 3 machines' }).click()
+  await page.getByRole('button', { name: 'Remove node4' }).click(patience)
+  await page.getByRole('button', { name: 'Check 3 servers' }).click()
 
-  // One machine gets no answer from a manager, and then loses its power: the run stops in the middle.
+  // To stop the setup midway, block one server from reaching the manager and then power it off.
   await machines.exec('node3', 'iptables', '-A', 'OUTPUT', '-p', 'tcp', '--dport', '2377', '-j', 'DROP')
   await setup.run()
   await setup.step('node3', /^Join/).getByRole('img', { name: 'Running' }).waitFor(patience)
@@ -50,7 +51,7 @@ export async function takeSetup({ page, machines, camera }: Stage): Promise<void
 
   await machines.lab('start', 'node3')
   await page.getByRole('button', { name: 'Run again' }).click()
-  await page.getByRole('heading', { name: /What runs on it/ }).waitFor(patience)
+  await page.getByRole('heading', { name: /What do you want to run/ }).waitFor(patience)
   await settled(page)
   await camera.take(page, 'setup-done', { narrow: true })
 }

@@ -1,4 +1,4 @@
-// Every place of the sidebar in the smallest, a usual and a wide window, of a swarm with 5 services and of one with 10,000.
+// Screenshots of every sidebar page at three window sizes, with 5 and with 10,000 services.
 import type { DesktopSession } from '../../e2e/electron/session.ts'
 import { saveConnection } from '../../e2e/fixtures/host.ts'
 import { type Camera, settled, withWindow } from './camera.ts'
@@ -7,7 +7,7 @@ const swarms = [
   { nodes: 3, services: 5 },
   { nodes: 500, services: 10_000 },
 ] as const
-/** For the large swarm to start and be read, on a busy machine; milliseconds. */
+/** Long enough for the large swarm to start and sync on a busy computer. */
 const timeout = 600_000
 
 export async function takeSizes(session: DesktopSession, camera: Camera): Promise<void> {
@@ -25,7 +25,7 @@ export async function takeSizes(session: DesktopSession, camera: Camera): Promis
         await place.click()
         await settled(page)
         await page
-          .getByRole('status', { name: /^Reading/ })
+          .getByRole('status', { name: /^(?:Reading|Loading)/ })
           .first()
           .waitFor({ state: 'hidden' })
         await settled(page)

@@ -1,4 +1,4 @@
-// What a picture of real machines is taken with.
+// Shared by the screenshots that need real servers.
 import type { Page } from '@playwright/test'
 import type { FreshLab } from '../../e2e/lab/freshLab.ts'
 import type { Camera } from './camera.ts'
@@ -9,9 +9,9 @@ export interface Stage {
   readonly camera: Camera
 }
 
-/** What a machine under load may take to do, milliseconds. */
+/** Lab servers can be slow under load. */
 export const patience = { timeout: 240_000 }
 
-/** Opens a place of the program without loading it anew, as in `/c/…/cluster`. */
+/** Navigates to a path such as `/c/…/cluster` without reloading. */
 export const goTo = (page: Page, place: string): Promise<unknown> =>
   page.evaluate((hash) => (location.hash = hash), place)

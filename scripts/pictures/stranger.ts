@@ -1,4 +1,4 @@
-// An SSH server that nobody here knows: what first contact looks like, on any machine.
+// A local SSH server with an unknown host key, for capturing the host key dialog without a lab.
 import type { Page } from '@playwright/test'
 import ssh2 from 'ssh2'
 import { Welcome } from '../../e2e/pages/connectWelcome.ts'
@@ -9,7 +9,7 @@ export interface Stranger {
   close(): void
 }
 
-/** Has a key of its own and lets nobody in. */
+/** Generates a new host key and rejects every login. */
 export async function startStranger(): Promise<Stranger> {
   const { private: key } = keyPair()
   const server = new ssh2.Server({ hostKeys: [key] }, (client) => {
@@ -26,7 +26,7 @@ export async function startStranger(): Promise<Stranger> {
   }
 }
 
-/** Tests a connection toward it, up to the question about its key. */
+/** Tests a connection to the server and waits for the host key dialog. */
 export const meet =
   ({ port }: Stranger) =>
   async (page: Page): Promise<void> => {

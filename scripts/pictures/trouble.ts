@@ -1,9 +1,9 @@
-// A machine in no swarm, a swarm whose managers are lost, and one that waits for its unlock key.
+// Screenshots of a server that is not in a swarm, a swarm without quorum and a locked swarm.
 import type { Page } from '@playwright/test'
 import { type Camera, settled } from './camera.ts'
 import { goTo, patience, type Stage } from './stage.ts'
 
-/** Starts on the overview of an engine in no swarm. */
+/** Starts on the overview of a server that is not in a swarm. */
 export async function takeNoSwarm({ page, camera }: Stage): Promise<void> {
   await page.getByRole('button', { name: 'Create a swarm…' }).waitFor(patience)
   await settled(page)
@@ -23,7 +23,7 @@ async function close(page: Page): Promise<void> {
   await dialog.waitFor({ state: 'hidden' })
 }
 
-/** What the demo cannot show: certificates, and what is read on a machine itself. */
+/** Captures pages that the demo cannot fill: certificates and details read from the node itself. */
 async function takeReal(page: Page, place: string, camera: Camera): Promise<void> {
   await goTo(page, `${place}/cluster`)
   await page.getByRole('heading', { name: 'Cluster', exact: true }).waitFor(patience)
@@ -51,7 +51,7 @@ async function takeReal(page: Page, place: string, camera: Camera): Promise<void
   await goTo(page, `${place}/overview`)
 }
 
-/** A swarm of three managers on its overview: two of them lose their power, one comes back, the first is locked. */
+/** Starts on the overview of a swarm with three managers. Powers off two, restarts one, then locks the first. */
 export async function takeTrouble({ page, machines, camera }: Stage): Promise<void> {
   await page.getByRole('heading', { name: /running|No services yet/ }).waitFor(patience)
   const place = /#(\/c\/[^/]+)/.exec(page.url())?.[1] ?? ''

@@ -1,4 +1,4 @@
-// The whole application without a host: saved connections, several at once, and an action followed on the demo swarm.
+// Tests the whole application without a desktop or browser host: saved connections and actions on the demo swarm.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -60,7 +60,7 @@ const ssh = (more: Record<string, unknown> = {}) =>
     },
   })
 
-test('says what it is and whether secrets survive', async () => {
+test('reports its version, its user and whether secrets are persistent', async () => {
   expect(await app.handlers.app.info(undefined, context)).toMatchObject({
     version: '1.2.3',
     user: 'ana',
@@ -68,7 +68,7 @@ test('says what it is and whether secrets survive', async () => {
   })
 })
 
-test('keeps connections over a restart, and never gives a secret back', async () => {
+test('keeps connections after a restart and never returns their secrets', async () => {
   const added = await app.handlers.connections.add(ssh(), context)
   expect(added).toMatchObject({ secrets: 'saved', address: expect.stringContaining('through bastion') })
   expect(JSON.stringify(added)).not.toMatch(/hunter2|sesame/)
@@ -79,7 +79,7 @@ test('keeps connections over a restart, and never gives a secret back', async ()
   expect(logged.join()).not.toMatch(/hunter2|sesame/)
 })
 
-test('a secret is not offered to another login than it was given for', async () => {
+test('drops a saved password when the host changes', async () => {
   const { id } = await app.handlers.connections.add(ssh(), context)
   const kept = connectionDraft.parse(ssh({ auth: { kind: 'password' } })).endpoint
   expect(await app.handlers.connections.update({ id, endpoint: kept }, context)).toMatchObject({
@@ -91,7 +91,7 @@ test('a secret is not offered to another login than it was given for', async () 
   })
 })
 
-test('a name is taken once, whatever its case', async () => {
+test('connection names are unique, ignoring case', async () => {
   const { id } = await app.handlers.connections.add(draft(), context)
   await expect(app.handlers.connections.add(draft({ name: 'PROD' }), context)).rejects.toMatchObject({
     code: 'input.invalid',
@@ -108,7 +108,7 @@ test('a name is taken once, whatever its case', async () => {
   expect(what).toEqual(['connection.remove', 'connection.update', 'connection.add'])
 })
 
-test('one connection that cannot be reached says why and leaves the others alone', async () => {
+test('an unreachable connection reports the reason and does not affect the others', async () => {
   const { id } = await app.handlers.connections.add(draft(), context)
   await expect(app.handlers.cluster.info({ connectionId: id }, context)).rejects.toMatchObject({
     code: expect.stringMatching(/^docker\./),
@@ -125,7 +125,7 @@ test('one connection that cannot be reached says why and leaves the others alone
   expect(again.id).toBe(demo.id)
 })
 
-test('disconnecting lasts until somebody connects again', async () => {
+test('a connection stays disconnected until it is explicitly reconnected', async () => {
   const demo = await app.handlers.connections.openDemo({ nodes: 3, services: 4 }, context)
   const connectionId = demo.id
   expect(await app.handlers.services.list({ connectionId }, context)).toHaveLength(4)
@@ -137,7 +137,7 @@ test('disconnecting lasts until somebody connects again', async () => {
   expect(await app.handlers.services.list({ connectionId }, context)).toHaveLength(4)
 })
 
-test('an action on the demo is previewed, run, followed and written down; read-only refuses it', async () => {
+test('previews, runs, tracks and audits an action, and rejects actions on a read-only connection', async () => {
   const { id: connectionId } = await app.handlers.connections.openDemo(undefined, context)
   const services = await app.handlers.services.list({ connectionId }, context)
   const service = services.find(({ mode, health }) => mode.kind === 'replicated' && health === 'running')
@@ -177,7 +177,7 @@ test('an action on the demo is previewed, run, followed and written down; read-o
   ])
 })
 
-test('a read-only connection gives out neither join tokens nor the unlock key', async () => {
+test('a read-only connection does not reveal join tokens or the unlock key', async () => {
   const { id: connectionId } = await app.handlers.connections.openDemo({ nodes: 3, services: 4 }, context)
   const { token } = await app.handlers.swarm.joinToken({ connectionId, role: 'worker' }, context)
   expect(token).toMatch(/^SWMTKN-1-/)
@@ -190,7 +190,7 @@ test('a read-only connection gives out neither join tokens nor the unlock key', 
   })
 })
 
-test('whoever watches a cluster goes on watching when the way to it changes', async () => {
+test('a cluster watch continues after the endpoint changes', async () => {
   const { id: connectionId } = await app.handlers.connections.openDemo({ nodes: 3, services: 4 }, context)
   let told = false
   for await (const change of app.handlers.cluster.watch({ connectionId }, context)) {
@@ -221,7 +221,7 @@ test('the values of variables are not written to the audit log', async () => {
   expect(JSON.stringify(entry) + logged.join()).not.toContain('hunter2')
 })
 
-test('closing takes less than two seconds and leaves what runs written down as detached', async () => {
+test('closes within two seconds and records running operations as detached', async () => {
   const { id: connectionId } = await app.handlers.connections.openDemo(undefined, context)
   const [service] = await app.handlers.services.list({ connectionId }, context)
   await app.handlers.actions.run(
@@ -235,7 +235,7 @@ test('closing takes less than two seconds and leaves what runs written down as d
   expect((await app.handlers.actions.audit({ limit: 1 }, context))[0]).toMatchObject({ outcome: 'detached' })
 })
 
-test('a change that was made is not told as failed because it could not be written down', async () => {
+test('a change still succeeds if the audit log cannot be written', async () => {
   const database = new DatabaseSync(join(folder, 'data', 'swarmdeck.db'))
   database.exec('DROP TABLE audit')
   database.close()
@@ -245,7 +245,7 @@ test('a change that was made is not told as failed because it could not be writt
   expect(logged.join()).toContain('The audit log could not be written')
 })
 
-test('a stack that is written back as a file and planned changes nothing', async () => {
+test('planning an exported stack shows no service changes', async () => {
   const draft = connectionDraft.parse({ name: 'demo', endpoint: { kind: 'demo' } })
   const { id: connectionId } = await app.handlers.connections.add(draft, context)
   for (const stack of ['shop', 'monitoring', 'edge', 'auth']) {
@@ -258,7 +258,7 @@ test('a stack that is written back as a file and planned changes nothing', async
   }
 })
 
-test('a stack from a repository tells the commits that came since it was deployed', async () => {
+test('a Git stack lists the commits since its last deploy', async () => {
   const url = join(folder, 'shop')
   const git = (...words: string[]): string =>
     execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=m@example.com', '-C', url, ...words], {

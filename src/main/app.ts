@@ -50,7 +50,7 @@ export interface App {
   readonly people: Pick<People, 'enter'>
   readonly receiveWebhook: ReceiveWebhook
   status(): AppStatus
-  /** Reports running work at once, and the counts within a few seconds. @returns a function that unsubscribes */
+  /** Reports running work immediately and the counts within a few seconds. Returns an unsubscribe function. */
   onStatusChange(listener: () => void): () => void
   /** Call when the computer wakes up or comes back online. */
   resume(): void

@@ -1,5 +1,5 @@
-// The browser host: plain Node, never Electron. The same application behind a web server on this machine, for bastions
-// without a display, for scripts, and for end-to-end tests.
+// The entry point of the browser host, which serves the application over HTTP in plain Node.js without
+// Electron. It is for servers without a display, scripts and end-to-end tests.
 import './core/platform/smallHeap.ts'
 import { homedir, hostname, networkInterfaces } from 'node:os'
 import { resolve } from 'node:path'
@@ -31,7 +31,7 @@ async function main(): Promise<void> {
   const { env, platform } = process
   const dataDir = options.dataDir ?? usualDataDir({ platform, homeDir: homedir(), env })
   const log = openLog(dataDir)
-  // An error outside every call (a socket that ends twice, say) is written down; the other clusters go on.
+  // Log stray errors (such as a socket that closes twice) instead of exiting, so other clusters keep working.
   process.on('unhandledRejection', (error) => log('error', 'Unhandled rejection', { error }))
   process.on('uncaughtException', (error) => log('error', 'Uncaught exception', { error }))
 
@@ -73,16 +73,16 @@ async function main(): Promise<void> {
     warn(options.listen, token)
     log('info', 'The browser host is ready', { address: host.address, version })
     const address = `${host.address}#token=${token}`
-    // What is no terminal may be the journal, which others can read.
+    // Output that is not a terminal may go to the system journal, which other users can read.
     const isTold = tokenFile === null || process.stdout.isTTY
     console.log(
       `Swarmdeck is ready at ${isTold ? address : `${host.address}, with the token in ${tokenFile}`}`,
     )
     const here = { user, env, platform, name: ownAddress() }
-    // For people; a program that reads the output gets its one line.
+    // Only in a terminal: scripts expect exactly one line of output.
     const forward =
       isLoopback(listen) && process.stdout.isTTY ? forwardCommand(new URL(host.address), here) : null
-    if (forward !== null) console.log(`To open it on your own machine, run this there first:\n  ${forward}`)
+    if (forward !== null) console.log(`To open it on your own computer, run this there first:\n  ${forward}`)
     if (options.open) openInBrowser(address)
   } catch (error) {
     await app.close()
@@ -90,7 +90,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** Where other machines most likely reach this one. */
+/** The address at which other computers are most likely to reach this one. */
 function ownAddress(): string {
   const all = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
   return all.find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? hostname()
@@ -115,7 +115,9 @@ function tokenOf({ tokenFile }: HeadlessOptions): { token: string; tokenFile: st
   const kept = privateText(file, tokenFile, process.env)
   if (kept === null) return { token: freshToken(), tokenFile: null }
   if (!tokenForm.test(kept.text))
-    throw new Error(`${kept.path} holds no token: letters, digits and . _ ~ - only, at most 256.`)
+    throw new Error(
+      `${kept.path} does not contain a valid token. Use up to 256 letters, digits and . _ ~ - characters.`,
+    )
   return { token: kept.text, tokenFile: kept.path }
 }
 
@@ -126,7 +128,7 @@ function secretsOf({ keyFile }: HeadlessOptions): SecretStore {
     return sessionSecrets('The browser host saves secrets only if it is started with --key-file FILE.')
   if (kept.isNew)
     console.error(
-      `swarmdeck: ${kept.path} is new: its key seals the passwords that you save from now on. Whoever has it and the data folder can read them.`,
+      `swarmdeck: created ${kept.path}. This key encrypts the passwords that you save from now on. Anyone who has both the key and the data folder can read them.`,
     )
   try {
     return keyFileSecrets(kept.text)
@@ -140,13 +142,13 @@ function secretsOf({ keyFile }: HeadlessOptions): SecretStore {
 function warn(listen: string, token: string): void {
   if (!isLoopback(listen)) {
     console.error(
-      `swarmdeck: listening on ${listen}: whoever reaches this port and has the token is root on every connected cluster, and the traffic is not encrypted.`,
+      `swarmdeck: listening on ${listen}: anyone who can reach this port and has the token has root access to every connected cluster, and the traffic is not encrypted.`,
     )
   }
   if (token.length < 16) console.error('swarmdeck: this token is short enough to be guessed.')
 }
 
-/** Adds and connects the demo swarm; the address of its overview. */
+/** Adds and connects the demo swarm. Returns the path of its overview page. */
 async function openDemo(handlers: Handlers, user: string): Promise<string> {
   const { id } = await localClient(contract, handlers, { via: 'browser', user }).connections.openDemo(
     undefined,
@@ -154,16 +156,16 @@ async function openDemo(handlers: Handlers, user: string): Promise<string> {
   return `/c/${encodeURIComponent(id)}/overview`
 }
 
-/** One plain sentence for whatever kept the host from starting. */
 function explain(error: unknown): string {
   if (error instanceof AppError) return `${error.message} ${error.hint}`
   if (!(error instanceof Error)) return String(error)
   const code = 'code' in error ? error.code : undefined
-  if (code === 'EADDRINUSE') return 'The port is taken. Choose another with --port, or 0 for any free one.'
+  if (code === 'EADDRINUSE')
+    return 'The port is already in use. Choose another with --port, or use --port 0 for any free port.'
   if (code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND')
-    return 'This machine has no such address to listen on.'
+    return 'This computer does not have that address. Choose another with --listen.'
   if (code === 'EACCES' && 'syscall' in error && error.syscall === 'listen') {
-    return 'This login may not listen on that port. Choose one above 1023 with --port.'
+    return 'This user is not allowed to listen on that port. Choose one above 1023 with --port.'
   }
   return error.message
 }

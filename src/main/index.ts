@@ -29,7 +29,7 @@ async function launch(): Promise<void> {
   // Electron names the keychain entry after the app before it is ready, and saved passwords belong to the entry `swarmdeck`.
   // The shell sets the display name once the keychain is open.
   app.setName('swarmdeck')
-  // Windows shows no notifications unless this ID matches the one of the installed shortcut.
+  // Windows shows no notifications unless this ID matches the installed shortcut's.
   if (platform === 'win32') app.setAppUserModelId('app.swarmdeck.desktop')
   app.enableSandbox()
   registerAppScheme()

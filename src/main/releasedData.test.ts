@@ -1,4 +1,4 @@
-// Data folders that released versions wrote (database formats 5 and 10) open whole, with what they sealed.
+// Data folders from released versions (database formats 5 and 10) must open intact, including encrypted secrets.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ const context: HandlerContext = {
   signal: new AbortController().signal,
   caller: { via: 'desktop', user: 'ana' },
 }
-describe.each(['format5', 'format10'])('data of %s', (format) => {
+describe.each(['format5', 'format10'])('a database in %s', (format) => {
   const folder = mkdtempSync(join(tmpdir(), 'released-'))
   let app: App
   beforeAll(async () => {
@@ -26,7 +26,7 @@ describe.each(['format5', 'format10'])('data of %s', (format) => {
     rmSync(folder, { recursive: true })
   })
 
-  test('connections, registry logins, shares and set-ups are there, with their passwords', async () => {
+  test('keeps connections, registry credentials, shares and setups, with their passwords', async () => {
     const { connections, registries, volumes, setup } = app.handlers
     expect(await connections.list(undefined, context)).toMatchObject([
       { name: 'Demo swarm', demo: true },
@@ -41,7 +41,7 @@ describe.each(['format5', 'format10'])('data of %s', (format) => {
     expect(await setup.list(undefined, context)).toMatchObject([{ name: 'fresh', state: 'draft' }])
   })
 
-  test('the audit log is whole, and a revision can be deployed again with the variables of its deploy', async () => {
+  test('keeps the audit log, and can plan a revision with its original variables', async () => {
     const { actions, connections, stacks } = app.handlers
     const entries = await actions.audit({ limit: 200 }, context)
     expect(entries.map(({ what }) => what)).toEqual(
@@ -57,13 +57,13 @@ describe.each(['format5', 'format10'])('data of %s', (format) => {
     expect(JSON.stringify(plan)).toContain('nginx:1.27')
   })
 
-  test('clusters are given the usual interval of network tests', async () => {
+  test('gives clusters the default network test interval', async () => {
     const { connections, nodes } = app.handlers
     const connectionId = (await connections.list(undefined, context))[1]?.id ?? ''
     expect(await nodes.network({ connectionId }, context)).toMatchObject({ everyMinutes: 10, latest: null })
   })
 
-  test.runIf(format === 'format10')('alerts, those who are told, and builds of apps are there', async () => {
+  test.runIf(format === 'format10')('keeps alerts, notification channels and app builds', async () => {
     const { alerts, apps, connections } = app.handlers
     const { rules, channels } = await alerts.rules(undefined, context)
     expect(channels).toMatchObject([{ name: 'On call', target: '127.0.0.1:9', usable: true }])

@@ -1,4 +1,4 @@
-// For tests and benches: the whole application with a home of its own.
+// Starts the whole application with its own home folder, for tests and benchmarks.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,18 +7,18 @@ import { createApp, type App } from '../main/app.ts'
 import type { AppDeps, SecretStore } from '../main/core/deps.ts'
 
 export interface TestApp extends App {
-  /** Its data are in `data` there. */
+  /** The app's data is in the `data` subfolder. */
   readonly home: string
-  /** What a caller over REST hands to its handlers. */
+  /** The handler context of a REST caller. */
   readonly context: HandlerContext
-  /** A line each. */
+  /** One JSON string per log entry. */
   readonly logged: readonly string[]
 }
 
 const turned = (bytes: Uint8Array): Buffer => Buffer.from(bytes.map((byte) => byte ^ 0x5a))
-/** How `keychain` seals a secret. */
+/** Returns the bytes that the fake `keychain` stores for a secret. */
 export const sealed = (secret: string): Buffer => turned(Buffer.from(secret))
-/** A keychain, so that what is sealed can be told from what lies open. */
+/** A fake keychain that scrambles secrets, so that tests can tell encrypted values from plain text. */
 export const keychain: SecretStore = {
   persistent: true,
   reason: null,
@@ -32,7 +32,7 @@ const noKeychain: SecretStore = {
   open: () => Promise.reject(new Error('not here')),
 }
 
-/** @param deps without a home folder it gets one that goes when it is closed */
+/** Without `homeDir`, it creates a temporary folder that is removed on close. */
 export async function testApp(deps: Partial<AppDeps> = {}): Promise<TestApp> {
   const home = deps.homeDir ?? mkdtempSync(join(tmpdir(), 'swarmdeck-test-'))
   const logged: string[] = []

@@ -1,4 +1,4 @@
-// For tests, which need not give anybody a turn.
+// Runs chunked work to completion without yielding to the event loop.
 import type { Work } from '../main/core/jobs/inPortions.ts'
 
 export function atOnce<Result>(work: Work<Result>): Result {

@@ -1,4 +1,5 @@
-// Named tokens over real HTTP and real wires, on the demo swarm: what each role and each choice of clusters and stacks lets through.
+// Tests what personal access tokens allow for each role, cluster scope and stack scope, over real HTTP and
+// WebSocket connections to the demo swarm.
 import { existsSync, readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
@@ -40,7 +41,7 @@ async function person(role: Role, draft: Partial<PersonDraft> = {}) {
   const ask = (method: string, path: string, body?: unknown) =>
     askHost(host, method, path, body, { authorization: `Bearer ${token}` })
   const visit = app.people.enter(token, 'a test', () => {})
-  if (visit === null) throw new Error('The token does not let in.')
+  if (visit === null) throw new Error('The token was rejected.')
   return {
     ...added,
     token,
@@ -52,7 +53,7 @@ async function person(role: Role, draft: Partial<PersonDraft> = {}) {
 const methods = Object.entries(contract).flatMap(([domain, verbs]) =>
   Object.entries(verbs).map(([verb, method]) => ({ name: `${domain}.${verb}`, method })),
 )
-/** Calls any method; what it needs is checked before its input. */
+/** Calls a method by name and returns its error code, or 'done'. Permissions are checked before the input. */
 async function codeOf(client: Client, name: string, input?: unknown): Promise<string> {
   const [domain = '', verb = ''] = name.split('.')
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
@@ -71,7 +72,7 @@ async function codeOf(client: Client, name: string, input?: unknown): Promise<st
 }
 
 describe('a viewer', () => {
-  test('is refused by every command of the contract', async () => {
+  test('is denied every command in the contract', async () => {
     const { client } = await person('viewer')
     const commands = methods.filter(({ method }) => method.kind === 'command')
     expect(commands.length).toBeGreaterThan(70)
@@ -79,7 +80,7 @@ describe('a viewer', () => {
       expect([name, await codeOf(client, name)]).toEqual([name, 'access.denied'])
   })
 
-  test('reads all but secrets, files, terminals, other machines and what belongs to changes', async () => {
+  test('can read everything except secrets, files, terminals, other servers and plans for changes', async () => {
     const { client } = await person('viewer')
     const reads = methods.filter(({ method }) => method.kind !== 'command')
     const refused: string[] = []
@@ -116,7 +117,7 @@ describe('a viewer', () => {
     `)
   })
 
-  test('is refused by every route that changes something', async () => {
+  test('is denied every route that changes something', async () => {
     const { ask } = await person('viewer')
     const others: unknown[] = []
     for (const { method, path } of routes.filter((route) => route.method !== 'GET')) {
@@ -128,7 +129,7 @@ describe('a viewer', () => {
     expect(others).toEqual([])
   }, 60_000)
 
-  test('gets figures, and cannot change the list of people', async () => {
+  test('can read metrics and sees only itself in the list of people', async () => {
     const { ask, name } = await person('viewer')
     expect(await ask('GET', '/metrics')).toMatchObject({ status: 200 })
     expect(await ask('GET', '/api/people')).toMatchObject({
@@ -138,7 +139,7 @@ describe('a viewer', () => {
 })
 
 describe('an operator', () => {
-  test('does all but what is for admins', async () => {
+  test('can run all actions except the admin-only ones', async () => {
     const kinds = action.options.map(({ shape }) => shape.kind.value)
     expect(kinds.filter((kind) => roleOf({ kind }) === 'admin')).toMatchInlineSnapshot(`
       [
@@ -166,11 +167,11 @@ describe('an operator', () => {
     expect(await run({ ...rotation, dryRun: true })).toMatchObject({ status: 200 })
     expect(await run(rotation)).toMatchObject({
       status: 403,
-      json: { error: 'This needs the role Admin.' },
+      json: { error: 'This requires the Admin role.' },
     })
   })
 
-  test('neither makes nor runs a rule that does what is for admins', async () => {
+  test('cannot create, edit or run a rule with an admin-only action', async () => {
     const { client } = await person('operator')
     const rule = { connectionId: demo, name: 'New CA', on: false, overlap: 'skip' } as const
     const when = { kind: 'alert', rule: 'disk' } as const
@@ -191,7 +192,7 @@ describe('an operator', () => {
     await admin.automation.remove({ id })
   })
 
-  test('is named in the audit log for what it does to rules', async () => {
+  test('is named in the audit log for its changes to rules', async () => {
     const { client, name } = await person('operator')
     const actions = [{ kind: 'service.restart', service: 'shop_web' } as const]
     const when = { kind: 'alert', rule: 'disk' } as const
@@ -204,7 +205,7 @@ describe('an operator', () => {
     )
   })
 
-  test('opens terminals in tasks, not on nodes, and does not see those', async () => {
+  test('cannot open, see or write to node terminals', async () => {
     const { client } = await person('operator')
     const [node] = await admin.nodes.list({ connectionId: demo })
     const wish = {
@@ -222,7 +223,7 @@ describe('an operator', () => {
 })
 
 describe('a token for one cluster', () => {
-  test('shows that cluster alone, in every list that spans several', async () => {
+  test('sees only that cluster in lists that span clusters', async () => {
     const { client, ask } = await person('operator', { clusters: [other] })
     await admin.actions.run({ connectionId: demo, action: { kind: 'service.restart', service: 'shop_web' } })
     expect((await client.connections.list()).map(({ id }) => id)).toEqual([other])
@@ -230,14 +231,14 @@ describe('a token for one cluster', () => {
     expect((await first(client.actions.watch())).operations).toEqual([])
     expect((await client.actions.audit({})).map(({ connectionId }) => connectionId)).toEqual([other])
     expect((await first(admin.actions.watch())).operations).not.toEqual([])
-    // The only one there is, for this token.
+    // This token sees only one connection, so the request is not ambiguous.
     expect(await ask('GET', '/api/swarm/services')).toMatchObject({
       json: { code: expect.not.stringMatching(/^connection.ambiguous/) },
     })
     expect(await ask('GET', `/api/swarm/services?connection=${demo}`)).toMatchObject({ status: 404 })
   })
 
-  test('reaches nothing of another cluster by any method, nor what all share', async () => {
+  test('cannot access other clusters or global resources', async () => {
     const { client } = await person('admin', { clusters: [other] })
     const [operation] = (await first(admin.actions.watch())).operations
     const codes = await Promise.all([
@@ -253,7 +254,7 @@ describe('a token for one cluster', () => {
       ['setup.create', {}],
       ['stacks.readFolder', { path: '/' }],
       ['alerts.removeRule', { id: 'x' }],
-      // Copies of all clusters lie together.
+      // Backup destinations are shared by all clusters.
       ['actions.run', { connectionId: other, action: { kind: 'backup.remove', copies: [copy] } }],
     ] as const
     for (const [name, input] of shared)
@@ -272,7 +273,7 @@ describe('a token for one stack', () => {
     return { ...found, stack: found.stack ?? '', others: services.filter(({ stack }) => stack !== 'shop') }
   }
 
-  test('is refused by every method and action that does not say which stack it concerns', async () => {
+  test('is denied every method and action that is not scoped to a stack', async () => {
     const { client } = await ofShop()
     const closed = methods.filter(({ method }) => method.rules.stacks === undefined).map(({ name }) => name)
     expect(closed).toEqual(
@@ -293,7 +294,7 @@ describe('a token for one stack', () => {
         ])
   })
 
-  test('finds no name of another stack’s service in any list, stream or figure', async () => {
+  test('does not see the services of other stacks in any list, stream or metric', async () => {
     const { client, ask, token } = await ofShop()
     const { name, others } = await foreign()
     const restart = { kind: 'service.restart', service: name } as const
@@ -345,7 +346,7 @@ describe('a token for one stack', () => {
     expect((await client.cluster.statistics(at)).services.total).toBe(own.services.length)
   }, 60_000)
 
-  test('reaches nothing of another stack, by name or by id', async () => {
+  test('cannot access another stack by name or by ID', async () => {
     const { client } = await ofShop()
     const { id, name, stack } = await foreign()
     const at = { connectionId: demo }
@@ -378,7 +379,7 @@ describe('a token for one stack', () => {
     )
   })
 
-  test('deploys its stack before that is there, and neither takes nor reads what is of another', async () => {
+  test('can create its stack, but cannot change or read the resources of another', async () => {
     const deploy = (by: Awaited<ReturnType<typeof person>>, name: string) =>
       by.ask('POST', '/api/swarm/deploy-stack', {
         name,
@@ -417,7 +418,7 @@ describe('a token for one stack', () => {
     expect(await codeOf(ci.client, 'stacks.plan', borrowed)).toBe('engine.notFound')
   }, 60_000)
 
-  test('sees a service go that leaves its stack', async () => {
+  test('sees a service as removed when it leaves the stack', async () => {
     const { client } = await person('viewer', { stacks: ['site'] })
     const changes = client.cluster.watch({ connectionId: demo })[Symbol.asyncIterator]()
     const { id } = await client.services.get({ connectionId: demo, service: 'site_web' })
@@ -432,7 +433,7 @@ describe('a token for one stack', () => {
     expect(await client.services.list({ connectionId: demo })).toEqual([])
   }, 30_000)
 
-  test('is made over REST, but not for an admin', async () => {
+  test('can be created over REST, but not with the admin role', async () => {
     const add = (role: Role) =>
       askHost(host, 'POST', '/api/people', { name: `ci ${role}`, role, stacks: ['shop'] })
     expect(await add('operator')).toMatchObject({ status: 201, json: { data: { stacks: ['shop'] } } })
@@ -457,7 +458,7 @@ describe('a token', () => {
     }
   }
 
-  test('that is revoked lets nobody in, and ends pages that are open', async () => {
+  test('is rejected and disconnects open pages once it is revoked', async () => {
     const { token, ask, id, name } = await person('viewer')
     const page = await wire(token)
     expect(await page.opened).toBe(true)
@@ -470,7 +471,7 @@ describe('a token', () => {
     expect((await admin.people.list()).map((each) => each.id)).not.toContain(id)
   })
 
-  test('that expires does the same by itself', async () => {
+  test('is rejected and disconnects open pages once it expires', async () => {
     const { token } = await person('viewer', { expiresAt: new Date(Date.now() + 1_500).toISOString() })
     const page = await wire(token)
     expect(await page.opened).toBe(true)
@@ -478,7 +479,7 @@ describe('a token', () => {
     expect(await (await wire(token)).opened).toBe(false)
   })
 
-  test('is kept as a hash, and the activity names its owner', async () => {
+  test('is stored as a hash, and the audit log names its owner', async () => {
     const { token, name, ask } = await person('operator')
     await ask('POST', `/api/actions?connection=${demo}`, { kind: 'service.restart', service: 'shop_api' })
     expect((await admin.actions.audit({ limit: 1 }))[0]).toMatchObject({ who: name, via: 'rest' })
@@ -488,13 +489,13 @@ describe('a token', () => {
       expect(readFileSync(`${app.home}/data/${file}`, 'latin1')).not.toContain(token)
   })
 
-  test('of one’s own cannot be revoked, nor the one of the start', async () => {
+  test('cannot revoke itself or the startup token', async () => {
     const { client, id } = await person('admin')
     for (const each of [id, 'start'])
       await expect(client.people.revoke({ person: each })).rejects.toMatchObject({ code: 'input.invalid' })
   })
 
-  test('needs a name of its own, and a time to come', async () => {
+  test('needs a unique name and an expiry date in the future', async () => {
     const { name } = await person('viewer')
     for (const draft of [{ name: name.toUpperCase() }, { name: 'Ada' }])
       await expect(admin.people.add({ role: 'viewer', ...draft })).rejects.toMatchObject({ field: 'name' })
@@ -514,7 +515,7 @@ async function last<T>(stream: AsyncIterable<T>): Promise<T | undefined> {
   return item
 }
 
-/** In the demo swarm. */
+/** Names of objects in the demo swarm. */
 const things: Readonly<Record<string, string>> = {
   ':node': 'demo-node5',
   ':service': 'shop_web',
@@ -525,7 +526,7 @@ const things: Readonly<Record<string, string>> = {
 }
 const app1 = { app_name: 'blog', github_url: 'https://git.example/blog' }
 const swarmAt = { advertiseAddr: '10.0.0.1' }
-/** What each route takes that does not do with nothing. */
+/** A valid body for each route that requires one. */
 const bodies: Readonly<Record<string, unknown>> = {
   'PUT /api/heartbeat': { url: 'http://127.0.0.1:9/' },
   'POST /api/actions': { kind: 'service.restart', service: 'shop_web' },

@@ -1,5 +1,5 @@
-// The built pages as a fixed table of addresses. A path is looked up, never joined to a folder, so that no `..` in it
-// can mean anything.
+// Serves the built renderer from a fixed table. Request paths are looked up and never joined to a folder,
+// which rules out path traversal.
 import { readdirSync, readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
 import { relativePosixPath } from '../core/platform/paths.ts'
@@ -10,7 +10,7 @@ export interface Asset {
   readonly headers: Readonly<Record<string, string>>
 }
 
-/** Finds what a path shows: a file, or the page itself for every address that is not a file; null where there is neither. */
+/** Returns the file at a path, falling back to index.html. Returns null for a missing file under /assets/. */
 export type Assets = (path: string) => Asset | null
 
 const types: Readonly<Record<string, string>> = {
@@ -28,8 +28,8 @@ const types: Readonly<Record<string, string>> = {
 }
 
 /**
- * Lists the folder of the built pages once. Throws if it has no index.html. By default the files are read at once, so that a server
- * keeps working while an upgrade replaces them. With `lazy`, each request reads its file.
+ * Indexes the built renderer's folder and throws if it has no index.html. By default the files are read up
+ * front, so that a server keeps working while an upgrade replaces them. With `lazy`, each request reads its file.
  */
 export function loadAssets(folder: string, { lazy = false } = {}): Assets {
   const files = new Map<string, () => Asset>()
@@ -41,17 +41,17 @@ export function loadAssets(folder: string, { lazy = false } = {}): Assets {
     files.set(path, () => assetOf(path, body ?? readFileSync(file)))
   }
   const page = files.get('/index.html')
-  if (page === undefined) throw new Error(`${folder} holds no index.html.`)
+  if (page === undefined) throw new Error(`${folder} does not contain index.html.`)
   return (path) => {
     const file = files.get(path)
     if (file !== undefined) return file()
-    // Names in the build's own folder are files or nothing; every other address belongs to the page's router.
+    // Paths outside /assets/ are handled by the client-side router.
     return path.startsWith('/assets/') ? null : page()
   }
 }
 
 function assetOf(path: string, body: Buffer): Asset {
-  // The build puts a hash of the content into these names: they never change.
+  // These file names contain a content hash, so they can be cached forever.
   const hashed = path.startsWith('/assets/')
   return {
     body,

@@ -8,19 +8,19 @@ export interface NamedFigures {
   readonly nodes: ReadonlyArray<{
     readonly id: string
     readonly name: string
-    /** 0 to 100 of all cores together. */
+    /** 0 to 100 across all cores. */
     readonly cpuPercent: number | null
     readonly cores: number
     readonly memoryUsed: number | null
     readonly memoryTotal: number
     readonly diskUsed: number | null
     readonly diskTotal: number | null
-    /** When it was read; null if it never was. */
+    /** The time of the last sample, or null if there is none. */
     readonly at: string | null
   }>
   readonly services: ReadonlyArray<{
     readonly name: string
-    /** As docker stats: 100 is one core. */
+    /** As in `docker stats`, 100 is one full core. */
     readonly cpuPercent: number | null
     readonly memoryUsed: number | null
     readonly restarts: number

@@ -46,17 +46,17 @@ export function exitOnSignals({ app, server, log, print }: Host): void {
     if (firstSignalAt !== null) {
       // A closed terminal can send SIGHUP more than once, and nobody is there to ask for a forced exit.
       if (signal === 'SIGHUP' || performance.now() - firstSignalAt < DUPLICATE_SIGNAL_WINDOW_MS) return
-      log('warn', 'The browser host exits without waiting for the cleanup', { signal })
+      log('warn', 'The browser host is exiting without waiting for the cleanup', { signal })
       print('swarmdeck: exiting now. Services may stay stopped or paused until Swarmdeck starts again.')
       process.exit(128 + constants.signals[signal])
     }
     firstSignalAt = performance.now()
     stopWatchingParent()
-    log('info', 'The browser host ends', { signal })
+    log('info', 'The browser host is shutting down', { signal })
     shutDown().then(
       (code) => process.exit(code),
       (error: unknown) => {
-        log('error', 'Ending failed', { error })
+        log('error', 'Shutdown failed', { error })
         process.exit(1)
       },
     )

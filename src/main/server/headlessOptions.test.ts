@@ -1,13 +1,12 @@
-// The browser host's command line.
 import { resolve } from 'node:path'
 import { expect, it } from 'vitest'
 import { readOptions } from './headlessOptions.ts'
 
-it('listens on loopback port 7780 where nothing is said', () => {
+it('listens on loopback port 7780 by default', () => {
   expect(readOptions([])).toMatchObject({ port: 7780, listen: '127.0.0.1', token: null, dataDir: null })
 })
 
-it('takes what it is told', () => {
+it('parses the given options', () => {
   const args = ['--port', '0', '--token', 'T', '--key-file', 'key', '--data', 'here', '--listen', '::1']
   expect(readOptions([...args, '--demo', '--open'])).toEqual({
     port: 0,
@@ -34,6 +33,6 @@ it.each([
   [['--listen', 'http://x/'], '--listen takes'],
   [['--verbose'], '--verbose'],
   [['extra'], 'extra'],
-])('refuses %j in words', (args, words) => {
+])('rejects %j with a clear message', (args, words) => {
   expect(() => readOptions(args)).toThrow(words)
 })

@@ -1,16 +1,16 @@
-// The browser host's command line.
+// Parses the browser host's command line.
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { tokenForm } from '../features/people/index.ts'
 
 export interface HeadlessOptions {
   readonly port: number
-  /** Null where it is in a file, or made afresh. */
+  /** Null if the token comes from a file or is generated. */
   readonly token: string | null
-  /** Absolute, as the next two. */
+  /** This and the next two paths are absolute. */
   readonly tokenFile: string | null
   readonly keyFile: string | null
-  /** Null for the usual place. */
+  /** Null for the default location. */
   readonly dataDir: string | null
   readonly listen: string
   readonly demo: boolean
@@ -20,15 +20,15 @@ export interface HeadlessOptions {
 }
 
 export const usage = `Usage: swarmdeck serve [options]
-  --port N        port to listen on, 0 for any free one (7780)
-  --listen HOST   address to listen on (127.0.0.1)
-  --token-file F  file of the token that pages and scripts must show, created if missing (a fresh token each run)
-  --token T       the token itself; other accounts of this machine can see it in the list of processes
-  --key-file F    file of the key that seals saved passwords, created if missing (they last until this program ends)
-  --data DIR      folder of the database and the log
+  --port N        port to listen on, 0 for any free port (default: 7780)
+  --listen HOST   address to listen on (default: 127.0.0.1)
+  --token-file F  file with the access token for browsers and scripts, created if missing (default: a new token each run)
+  --token T       the access token itself; other users of this computer can see it in the process list
+  --key-file F    file with the key that encrypts saved passwords, created if missing (default: forget passwords on exit)
+  --data DIR      folder for the database and the log
   --demo          open the demo swarm
   --open          open the page in your browser
-  --help          show this`
+  --help          show this help`
 
 /** Reads the arguments after the script's name. Throws an Error whose message is one sentence for the user. */
 export function readOptions(args: readonly string[]): HeadlessOptions {
@@ -50,7 +50,7 @@ export function readOptions(args: readonly string[]): HeadlessOptions {
     throw new Error(`--port takes a number from 0 to 65535, not ${values.port}.`)
   }
   if (values.token !== undefined && !tokenForm.test(values.token)) {
-    throw new Error('--token takes letters, digits and . _ ~ - only, at most 256.')
+    throw new Error('--token takes up to 256 letters, digits and . _ ~ - characters.')
   }
   if (!/^[A-Za-z0-9.:_-]+$/.test(values.listen)) {
     throw new Error(`--listen takes an address or a host name, not ${values.listen}.`)

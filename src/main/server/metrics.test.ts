@@ -1,4 +1,3 @@
-// The Prometheus text of /metrics.
 import { expect, it } from 'vitest'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
 import type { NetworkTest } from '../../shared/model/networkTest.ts'
@@ -93,14 +92,14 @@ const network: NetworkTest = {
   })),
   ways: { data: '-xoo-xoo-' },
   latencies: [],
-  // The second was seen once: that proves little.
+  // The second failure was seen only once, so it is not confirmed yet.
   broken: [
     { ...way, remedies: [] },
     { ...way, remedies: [], from: 'n2', to: 'n3', tests: 1 },
   ],
 }
 
-it('holds the figures with the name of the connection', () => {
+it('labels each metric with the connection name', () => {
   const text = textOf([{ name: 'prod', health, statistics, members, figures, network }])
   for (const line of [
     'swarmdeck_up{connection="prod"} 1',
@@ -132,7 +131,7 @@ it('holds the figures with the name of the connection', () => {
   expect(text.match(/^swarmdeck_network_broken/gm)).toHaveLength(1)
 })
 
-it('says each metric once, its samples together, and ends with a line feed', () => {
+it('declares each metric once, groups its samples and ends with a line feed', () => {
   const text = textOf([
     { name: 'a', health, statistics, members, figures, network },
     { name: 'b', health, statistics, members, figures, network },
@@ -147,12 +146,12 @@ it('says each metric once, its samples together, and ends with a line feed', () 
   expect(text.endsWith('\n')).toBe(true)
 })
 
-it('shows a cluster that does not answer as down, and nothing else of it', () => {
+it('reports only swarmdeck_up 0 for an unresponsive cluster', () => {
   const text = textOf([
     { name: 'lost', health: null, statistics: null, members: null, figures: null, network: null },
   ])
   expect(text).toBe(
-    '# HELP swarmdeck_up Whether the cluster answered this scrape.\n# TYPE swarmdeck_up gauge\nswarmdeck_up{connection="lost"} 0\n',
+    '# HELP swarmdeck_up Whether the cluster responded to this scrape.\n# TYPE swarmdeck_up gauge\nswarmdeck_up{connection="lost"} 0\n',
   )
 })
 
@@ -165,7 +164,7 @@ it('reports the age of backups while their cluster is down', () => {
   )
 })
 
-it('escapes what a name may hold', () => {
+it('escapes special characters in label values', () => {
   const text = textOf([
     { name: 'a"b\\c\nd', health: null, statistics: null, members: null, figures: null, network: null },
   ])

@@ -1,4 +1,4 @@
-// GET /metrics: health, statistics and measured figures of the saved connections as Prometheus text (exposition format 0.0.4).
+// GET /metrics: health, statistics and resource usage of the saved connections, in Prometheus text format 0.0.4.
 import type { Client } from '../../shared/contract/index.ts'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
 import { directionsOf, provenAfter, type NetworkTest } from '../../shared/model/networkTest.ts'
@@ -14,23 +14,23 @@ import {
 } from './automationMetrics.ts'
 import { membersOf, namedFigures, type Members, type NamedFigures } from './clusterMetrics.ts'
 
-/** What is known of one connection at this scrape; null where it could not be reached in time. */
+/** One connection's data. Fields are null if the cluster did not respond in time. */
 export interface Scraped {
   readonly name: string
   readonly health: ClusterHealth | null
   readonly statistics: ClusterStatistics | null
   readonly members: Members | null
   readonly figures: NamedFigures | null
-  /** Of the network between nodes; null before the first one. */
+  /** The latest network test between nodes, or null if none has run. */
   readonly network: NetworkTest | null
   readonly shares?: readonly MountedShare[]
   readonly automation?: AutomationSnapshot | undefined
 }
 
-/** A scrape must answer before Prometheus gives up (10 s by default). */
+/** A scrape must finish before Prometheus times out (10 s by default). */
 const longestWaitMs = 8_000
 
-/** Asks every saved connection, or the one of this id, at once. One that does not answer has `swarmdeck_up` 0. */
+/** Scrapes all saved connections in parallel, or only the given one. An unresponsive one has `swarmdeck_up` 0. */
 export async function scrape(client: Client, only: string | null, signal: AbortSignal): Promise<string> {
   const list =
     only === null
@@ -53,19 +53,19 @@ export async function scrape(client: Client, only: string | null, signal: AbortS
         ])
         return { id, name, health, statistics, members, network, shares, automation }
       } catch {
-        // The figure 0 says it; the reason is on the pages and in the log.
+        // Reported as `swarmdeck_up` 0. The reason is shown in the interface and the log.
         return { id, name, health: null, statistics: null, members: null, network: null, automation }
       }
     }),
   )
-  // Each node that is read keeps a connection open: with many clusters, only so many of them are.
+  // Reading a node's metrics keeps a connection open, so with many clusters only some are read.
   const sizes = new Map(
     counted.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
   )
   const read = chosenOf([...sizes.keys()], (id) => sizes.get(id) ?? 0)
   const scraped = await Promise.all(
     counted.map(async ({ id, ...known }): Promise<Scraped> => {
-      // What was counted is told all the same.
+      // Statistics are reported even if resource usage is unavailable.
       const isRead = read.has(id) && known.members !== null
       const figures = isRead ? await namedFigures(client, id, within, known.members).catch(() => null) : null
       return { ...known, figures }
@@ -74,12 +74,12 @@ export async function scrape(client: Client, only: string | null, signal: AbortS
   return inPortions(metricsText(scraped))
 }
 
-/** Samples that are written in one go. */
+/** Formatting yields to the event loop after this many samples. */
 const portion = 500
 
 type Labels = Sample[0]
 
-/** The figures as text: each metric once, with HELP and TYPE before its samples. */
+/** Writes each metric once, with HELP and TYPE before its samples. */
 export function* metricsText(all: readonly Scraped[]): Work<string> {
   function* of(pick: (each: Scraped) => readonly Sample[]): Iterable<Sample> {
     for (const each of all)
@@ -102,7 +102,7 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     )
   type Node = NamedFigures['nodes'][number]
   type Service = NamedFigures['services'][number]
-  // A machine that joined again is there twice under its name.
+  // A node that rejoined appears twice under the same name, so the ID is a label too.
   const nodes = (figure: (node: Node) => number | null): Iterable<Sample> =>
     measured(
       ({ id, name }) => ({ node: name, node_id: id }),
@@ -115,7 +115,7 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
       (read) => read.services,
       figure,
     )
-  /** 1 on the one of these that holds. */
+  /** One sample per node and possible value: 1 for the current value, 0 for the others. */
   const oneOf = <T extends string>(
     label: string,
     all: readonly T[],
@@ -151,12 +151,12 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
   const gauges = [
     gauge(
       'up',
-      'Whether the cluster answered this scrape.',
+      'Whether the cluster responded to this scrape.',
       of((each) => [[{}, each.health === null ? 0 : 1]]),
     ),
     gauge(
       'health',
-      'Overall health: 1 on the state that holds.',
+      'Overall health: 1 for the current state.',
       health(({ overall }) =>
         ['healthy', 'degraded', 'critical'].map((state): Sample => [{ state }, state === overall ? 1 : 0]),
       ),
@@ -173,7 +173,7 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     ),
     gauge(
       'managers_reachable',
-      'Managers that can be reached.',
+      'Reachable managers.',
       health(({ quorum }) => [[{}, quorum.reachable]]),
     ),
     gauge(
@@ -183,7 +183,7 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     ),
     gauge(
       'nodes',
-      'Nodes of the swarm.',
+      'Nodes in the swarm.',
       figures(({ nodes }) => [[{}, nodes.total]]),
     ),
     gauge(
@@ -217,12 +217,12 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     ),
     gauge(
       'replicas_desired',
-      'Replicas asked for.',
+      'Desired replicas.',
       figures(({ replicas }) => [[{}, replicas.desired]]),
     ),
     gauge(
       'replicas_running',
-      'Replicas that run.',
+      'Running replicas.',
       figures(({ replicas }) => [[{}, replicas.running]]),
     ),
     gauge(
@@ -242,7 +242,7 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     ),
     gauge(
       'cpus',
-      'Processor cores of all nodes.',
+      'CPU cores of all nodes.',
       figures(({ nanoCpus }) => [[{}, nanoCpus / 1e9]]),
     ),
     gauge(
@@ -252,22 +252,22 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     ),
     gauge(
       'node_state',
-      'State of a node: 1 on the one that holds.',
+      'Node state: 1 for the current value.',
       oneOf('state', nodeState.options, ({ state }) => state),
     ),
     gauge(
       'node_availability',
-      'Availability of a node: 1 on the one that holds.',
+      'Node availability: 1 for the current value.',
       oneOf('availability', availability.options, (node) => node.availability),
     ),
     gauge(
       'node_role',
-      'Role of a node: 1 on the one that holds.',
+      'Node role: 1 for the current value.',
       oneOf('role', ['manager', 'worker'], ({ role }) => role),
     ),
     gauge(
       'network_directions',
-      'Directions between two nodes, as they were tested last, by state.',
+      'One-way paths between nodes in the latest network test, by state.',
       network((test) => {
         const { tried, broken } = directionsOf(test)
         return by('state', { open: tried - broken, broken })
@@ -275,7 +275,7 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     ),
     gauge(
       'network_broken',
-      'A direction in which packets are lost on a port: 1 for each.',
+      '1 for each one-way path between nodes that loses packets on a port.',
       network(({ broken, nodes: tested }) => {
         const names = new Map(tested.map(({ id, name }) => [id, name]))
         return broken
@@ -288,22 +288,22 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     ),
     gauge(
       'network_tested_seconds',
-      'When the network between nodes was tested last, in seconds since 1970.',
+      'When the network between nodes was last tested, in seconds since 1970.',
       network(({ at }) => [[{}, Math.floor(Date.parse(at) / 1000)]]),
     ),
     gauge(
       'node_cpu_percent',
-      'CPU in use, 0 to 100 of all cores.',
+      'CPU usage, from 0 to 100 across all cores.',
       nodes((node) => node.cpuPercent),
     ),
     gauge(
       'node_cores',
-      'Processor cores of the node.',
+      'CPU cores of the node.',
       nodes((node) => node.cores),
     ),
     gauge(
       'node_memory_used_bytes',
-      'Memory in use, without caches.',
+      'Memory in use, excluding caches.',
       nodes((node) => node.memoryUsed),
     ),
     gauge(
@@ -338,22 +338,22 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     ),
     gauge(
       'service_replicas_desired',
-      'Replicas of a service that should run.',
+      'Desired replicas of a service.',
       replicas(({ desired }) => desired),
     ),
     gauge(
       'service_replicas_running',
-      'Replicas of a service that run.',
+      'Running replicas of a service.',
       replicas(({ running }) => running),
     ),
     gauge(
       'service_cpu_percent',
-      'CPU that all tasks of the service use; 100 is one core.',
+      'CPU usage of all tasks of the service; 100 is one core.',
       services((service) => service.cpuPercent),
     ),
     gauge(
       'service_memory_used_bytes',
-      'Memory that all tasks of the service use.',
+      'Memory usage of all tasks of the service.',
       services((service) => service.memoryUsed),
     ),
     gauge(
@@ -385,6 +385,6 @@ function* gauge(name: string, help: string, samples: Iterable<Sample>): Work<str
   return [`# HELP ${full} ${help}`, `# TYPE ${full} gauge`, ...lines, ''].join('\n')
 }
 
-/** Backslash, quote and line feed are the three that the format escapes. */
+/** The Prometheus format escapes only backslashes, quotes and line feeds. */
 const escapeLabel = (text: string): string =>
   !/[\\"\n]/.test(text) ? text : text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')

@@ -1,15 +1,14 @@
-// Who may talk to the browser host at all. A page elsewhere can make a browser send requests here: by name, after
-// pointing that name at this machine (DNS rebinding), or across origins. Both show in the Host and Origin headers.
+// Host and Origin checks for the browser host. Another website can make a browser send requests here, either
+// cross-origin or by pointing its own name at this computer (DNS rebinding). These headers reveal both.
 import { isIP } from 'node:net'
 
 const loopback = new Set(['127.0.0.1', 'localhost', '::1'])
 
-/** Whether the host listens for this machine only. */
 export const isLoopback = (listen: string): boolean => loopback.has(listen) || listen.startsWith('127.')
 
 /**
- * Whether a Host header may be answered. The port is not looked at: a tunnel may end on another one. On loopback only
- * loopback names; elsewhere an address, or the very names this host was started with. No other name, whoever resolves it.
+ * Allows loopback names and the names in `names`, plus any IP address if the server is not bound to loopback.
+ * The port is ignored, because a tunnel may use a different one.
  */
 export function hostAllowed(header: string | undefined, names: ReadonlySet<string>, listen: string): boolean {
   const name = hostName(header)
@@ -18,7 +17,7 @@ export function hostAllowed(header: string | undefined, names: ReadonlySet<strin
   return !isLoopback(listen) && isIP(name) !== 0
 }
 
-/** Without an Origin there is no page behind it; with one it must be the page that this host served. */
+/** An Origin must match the Host. Requests without one, such as those from scripts, are allowed. */
 export function originAllowed(origin: string | undefined, host: string | undefined): boolean {
   if (origin === undefined) return true
   return URL.canParse(origin) && host !== undefined && new URL(origin).host === host.toLowerCase()

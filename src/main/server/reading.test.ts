@@ -1,4 +1,4 @@
-// The read handlers over an engine of their own: fresh lists, figures from the live picture, streams that connect first.
+// Tests the read handlers against a fake engine.
 import { networkBook } from '../features/nodes/network/networkBook.ts'
 import { NetworkTests } from '../features/nodes/network/networkTests.ts'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -91,7 +91,7 @@ const nodeReading = () =>
   })
 
 describe('the read handlers', () => {
-  it('connect on first use and answer figures and health from the live picture', async () => {
+  it('connect on first use and derive statistics and health from the live state', async () => {
     const handlers = clusterReading()
     expect(await handlers.statistics({ connectionId }, context())).toMatchObject({
       nodes: { total: 3 },
@@ -101,7 +101,7 @@ describe('the read handlers', () => {
     expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)
   })
 
-  it('read lists and single things afresh', async () => {
+  it('fetch lists and single objects from Docker on every call', async () => {
     expect(await nodeReading().list({ connectionId }, context())).toHaveLength(3)
     const list = await servicesHandlers(clusters).list({ connectionId }, context())
     expect(list.map((each) => each.name)).toEqual(services.map((each) => each.Spec.Name).sort())
@@ -109,7 +109,7 @@ describe('the read handlers', () => {
       plain: 'No node meets its constraints (node.labels.disk==ssd)',
       engine: 'no suitable node (scheduling constraints not satisfied on 3 nodes)',
     })
-    // What was changed meanwhile is in the next list, although no event told of it.
+    // The next list reflects a change even if no event reported it.
     fake.stub('/services', { body: services.slice(1) })
     expect(await servicesHandlers(clusters).list({ connectionId }, context())).toHaveLength(
       services.length - 1,
@@ -139,7 +139,7 @@ describe('the read handlers', () => {
     }
   })
 
-  it('pass on why there is no engine', async () => {
+  it('pass on connection errors', async () => {
     const nowhere = { connectionId: 'c2' }
     await expect(nodeReading().list(nowhere, context())).rejects.toMatchObject({
       code: 'connection.notFound',

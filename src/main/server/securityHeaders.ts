@@ -1,8 +1,8 @@
-// The headers of every page and asset, the same in both hosts.
+// Headers for every page and asset, in both the desktop app and the browser host.
 
 /**
- * Nothing comes from elsewhere and no text becomes a program. Inline styles alone are allowed: Mantine writes its
- * colours as a style element.
+ * Blocks external resources, inline scripts and eval. Inline styles are allowed, because Mantine writes its
+ * colors to a style element.
  */
 const contentSecurityPolicy = [
   "default-src 'none'",

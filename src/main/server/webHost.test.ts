@@ -1,4 +1,4 @@
-// The browser host's pages and wires, over real sockets.
+// Tests the browser host's pages and WebSocket transport over real sockets.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request as httpRequest } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -54,7 +54,7 @@ const start = (startPage?: string): Promise<WebHost> =>
     ...(startPage === undefined ? {} : { startPage }),
   })
 
-/** A path as it is, which fetch would tidy up. */
+/** Sends the path verbatim; fetch would normalize it. */
 function get(path: string, headers: Record<string, string> = {}) {
   return new Promise<{ status: number; headers: Record<string, unknown>; body: string }>(
     (resolve, reject) => {
@@ -76,7 +76,7 @@ function get(path: string, headers: Record<string, string> = {}) {
 }
 
 describe('a page', () => {
-  it('is served at every address, guarded and never cached', async () => {
+  it('is served at every path, with security headers and without caching', async () => {
     for (const path of ['/', '/c/prod/services/web.1', '/settings?x=1']) {
       const page = await get(path)
       expect([page.status, page.body]).toEqual([200, '<!doctype html><title>Swarmdeck</title>'])
@@ -90,7 +90,7 @@ describe('a page', () => {
     }
   })
 
-  it('has assets that never change', async () => {
+  it('has immutable assets', async () => {
     const asset = await get('/assets/index-abc123.js')
     expect(asset.headers).toMatchObject({
       'content-type': 'text/javascript; charset=utf-8',
@@ -106,13 +106,13 @@ describe('a page', () => {
     '/assets/..\\..\\etc\\passwd',
     '//etc/passwd',
     '/%00',
-  ])('is never a file outside (%s)', async (path) => {
+  ])('never exposes a file outside the assets folder (%s)', async (path) => {
     const answer = await get(path)
     expect(answer.body).not.toContain('root:')
     expect([200, 404]).toContain(answer.status)
   })
 
-  it('may be another one on a first visit, but not on a reload', async () => {
+  it('redirects to the start page on a first visit, but not on a reload', async () => {
     const usual = host
     host = await start('/c/demo/overview')
     expect(await get('/')).toMatchObject({
@@ -154,15 +154,15 @@ function wireOver(socket: WebSocket): Wire {
   }
 }
 
-describe('a wire', () => {
-  it('carries calls, and never gives the token back', async () => {
+describe('a WebSocket transport', () => {
+  it('carries calls and never echoes the token', async () => {
     const socket = await openSocket()
     expect(socket.protocol).toBe('swarmdeck')
     expect(await createClient(contract, wireOver(socket)).app.info()).toEqual(info)
     socket.close()
   })
 
-  it('aborts what is open when the page is gone', async () => {
+  it('aborts pending calls when the page disconnects', async () => {
     const socket = await openSocket()
     createClient(contract, wireOver(socket))
       .connections.list()
@@ -176,21 +176,21 @@ describe('a wire', () => {
   it.each([
     ['no token', { protocols: ['swarmdeck'] }, '401'],
     ['a wrong token', { protocols: ['swarmdeck', 'swarmdeck.token.nonsense'] }, '401'],
-    ['the token in the address', { protocols: ['swarmdeck'], path: `/wire?token=${token}` }, '401'],
-    ['a foreign page', { headers: { origin: 'http://evil.example' } }, '403'],
+    ['the token in the URL', { protocols: ['swarmdeck'], path: `/wire?token=${token}` }, '401'],
+    ['another origin', { headers: { origin: 'http://evil.example' } }, '403'],
     ['a sandboxed page', { headers: { origin: 'null' } }, '403'],
-    ['a foreign name', { headers: { host: 'evil.example' } }, '403'],
+    ['an unknown host name', { headers: { host: 'evil.example' } }, '403'],
     ['another path', { path: '/other' }, '404'],
-  ])('is refused to %s', async (_who, opening, status) => {
+  ])('rejects %s', async (_who, opening, status) => {
     await expect(openSocket(opening)).rejects.toThrow(status)
   })
 
-  it('is open to the page of this very host', async () => {
+  it('accepts the same origin', async () => {
     const socket = await openSocket({ headers: { origin: `http://127.0.0.1:${host.port}` } })
     socket.close()
   })
 
-  it('is cut at frames that are malformed, binary or too large, and the host goes on', async () => {
+  it('closes on malformed, binary or oversized frames, and the server keeps running', async () => {
     const frames: [string | Buffer, number][] = [
       ['nonsense', 1000],
       [Buffer.from('{}'), 1003],
@@ -207,7 +207,7 @@ describe('a wire', () => {
     socket.close()
   })
 
-  it('ends with the host', async () => {
+  it('closes when the server closes', async () => {
     const usual = host
     host = await start()
     const closed = closeCode(await openSocket())

@@ -1,5 +1,5 @@
-// The browser host's server: the pages, their wires, REST and metrics on one port. Everything but the pages needs the
-// token; everything at all needs a fitting Host and Origin. Webhooks of Git servers are signed instead.
+// The browser host's HTTP server: pages, WebSockets, REST and metrics on one port. Every request needs a valid
+// Host and Origin, and all but the pages need a token. Git webhooks are checked by signature instead.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 import { contract, type Handlers } from '../../shared/contract/index.ts'
@@ -21,29 +21,29 @@ import { acceptWebSocketWires, refuseUpgrade } from './webSocketWire.ts'
 export interface WebHostOptions {
   readonly handlers: Handlers
   readonly assets: Assets
-  /** Whoever has it may do everything. */
+  /** The startup token, which grants full access. */
   readonly token: string
-  /** Lets in those who have a token of their own. */
+  /** Authenticates personal access tokens. */
   readonly people?: Pick<People, 'enter'>
   readonly receiveWebhook?: ReceiveWebhook
-  /** The address to listen on, and the port; 0 for any free one. */
+  /** The address and port to listen on. Port 0 picks any free port. */
   readonly listen: string
   readonly port: number
-  /** The OS login, for the audit log. */
+  /** The OS user name, for the audit log. */
   readonly user: string
   readonly log: Log
-  /** The page that a first visit begins with, as in `/c/demo/overview`; the welcome page where it is left out. */
+  /** The page for a first visit, such as `/c/demo/overview`. Defaults to the welcome page. */
   readonly startPage?: string
 }
 
 export interface WebHost {
   readonly port: number
-  /** As in `http://127.0.0.1:7780/`. */
+  /** Such as `http://127.0.0.1:7780/`. */
   readonly address: string
   close(): Promise<void>
 }
 
-/** Resolves once it listens; rejects with the error of `listen` (EADDRINUSE, EACCES …). */
+/** Resolves once the server is listening. Rejects with errors such as EADDRINUSE or EACCES. */
 export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
   const { handlers, token, listen, user, log } = options
   const onFault = (method: string, error: unknown): void => log('error', `${method} failed`, { error })
@@ -78,7 +78,7 @@ export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
       return answerWebhook(options.receiveWebhook, hooked, request, response)
     if (!welcome(request)) return sendError(response, foreign(), 403)
     const url = urlOf(request)
-    if (url === null) return sendError(response, new AppError('input.invalid', 'The address is malformed.'))
+    if (url === null) return sendError(response, new AppError('input.invalid', 'The URL is malformed.'))
     const closed = /^\/(?:metrics$|api(?:\/|$)|create$|remove$)/.test(url.pathname)
     if (!closed) return showPage(options, request, response, url.pathname)
     const given = bearerToken(request.headers.authorization)
@@ -129,10 +129,10 @@ function showPage(
 ): void {
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD')
-    return sendError(response, new AppError('rest.methodNotAllowed', `${path} can only be read.`))
+    return sendError(response, new AppError('rest.methodNotAllowed', `${path} supports only GET and HEAD.`))
   }
-  // A first visit is told where to begin, and keeps the token behind its # (browsers carry that over); a reload, which
-  // they mark with Cache-Control, stays where it is.
+  // Redirect a first visit to the start page; browsers keep the #token fragment across the redirect. A reload,
+  // which browsers mark with Cache-Control, stays on its page.
   const first = request.url === '/' && request.headers['cache-control'] === undefined
   if (first && startPage !== undefined) {
     const location = `/?page=${encodeURIComponent(startPage)}`
@@ -140,7 +140,7 @@ function showPage(
     return
   }
   const asset = assets(path)
-  if (asset === null) return sendError(response, new AppError('rest.unknownRoute', `There is no ${path}.`))
+  if (asset === null) return sendError(response, new AppError('rest.unknownRoute', `${path} was not found.`))
   response.writeHead(200, { ...asset.headers, 'content-length': asset.body.length }).end(asset.body)
 }
 
@@ -153,18 +153,18 @@ function urlOf(request: IncomingMessage): URL | null {
 const pathOf = (request: IncomingMessage): string | null => urlOf(request)?.pathname ?? null
 
 const foreign = (): AppError =>
-  new AppError('rpc.forbidden', 'This request came by a name or from a page that is not this host’s own.', {
-    hint: 'Use the very address that the program printed.',
+  new AppError('rpc.forbidden', 'The request’s Host or Origin header does not match this server.', {
+    hint: 'Use the exact address that Swarmdeck printed at startup.',
   })
 
 const missingToken = (given: string | null): AppError =>
   new AppError(
     'rpc.forbidden',
-    given === null ? 'The token is missing.' : 'The token is wrong, was revoked or has expired.',
-    { hint: 'Send it as Authorization: Bearer TOKEN; the program printed it when it started.' },
+    given === null ? 'The token is missing.' : 'The token is invalid, revoked or expired.',
+    { hint: 'Send it as Authorization: Bearer TOKEN. Swarmdeck printed the token at startup.' },
   )
 
-/** For the list of people, as in `Firefox from 10.20.0.40`. */
+/** Describes the client for the list of people, such as `Firefox from 10.20.0.40`. */
 function whereFrom({ headers, socket }: IncomingMessage): string {
   const agent = headers['user-agent'] ?? ''
   const browsers = { Edge: /\bEdg\//, Firefox: /\bFirefox\//, Chrome: /Chrome\//, Safari: /\bSafari\// }

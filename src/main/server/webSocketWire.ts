@@ -1,4 +1,4 @@
-// The browser host's end of the wires: one WebSocket a page. The token travels as a subprotocol, not in the address.
+// The server side of the transport: one WebSocket per page. The token is sent as a subprotocol, not in the URL.
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
@@ -10,15 +10,15 @@ const protocol = 'swarmdeck'
 const tokenPrefix = 'swarmdeck.token.'
 
 export interface WebSocketWires {
-  /** Takes over a request to upgrade, whose Host and Origin were found right; answers 401 to a token that does not let in. */
+  /** The caller must have checked Host and Origin. Responds with 401 if the token is invalid. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void
-  /** Cuts every wire. */
+  /** Terminates all connections. */
   close(): void
 }
 
 /**
- * @param enter lets a token in, or answers null; its `end` cuts the wire
- * @param onWire told of each wire, with what `enter` answered
+ * @param authenticate returns null for an invalid token; its `disconnect` argument closes the connection
+ * @param onConnect called for each new connection, with the session from `authenticate`
  */
 export function acceptWebSocketWires<Visit extends { readonly leave: () => void }>(
   enter: (token: string, request: IncomingMessage, end: () => void) => Visit | null,
@@ -45,7 +45,6 @@ export function acceptWebSocketWires<Visit extends { readonly leave: () => void 
   }
 }
 
-/** Ends a request to upgrade with a plain status. */
 export function refuseUpgrade(socket: Duplex, status: string): void {
   socket.on('error', () => {})
   socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`)

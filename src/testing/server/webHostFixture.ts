@@ -1,4 +1,4 @@
-// The browser host over real HTTP, for tests of what it answers.
+// Starts the browser host's HTTP server for tests and sends requests to it.
 import { z } from 'zod'
 import type { Handlers } from '../../shared/contract/index.ts'
 import { startWebHost, type WebHost, type WebHostOptions } from '../../main/server/webHost.ts'
@@ -11,7 +11,7 @@ export const startTestHost = (
   options: Partial<Omit<WebHostOptions, 'handlers'>> = {},
 ): Promise<WebHost> =>
   startWebHost({
-    // A whole set of handlers would hide what the test is about.
+    // A complete set of handlers would obscure what the test is about.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     handlers: handlers as Handlers,
     assets: () => null,
@@ -27,11 +27,11 @@ export interface HttpAnswer {
   readonly status: number
   readonly text: string
   readonly headers: Headers
-  /** Null where the text is no JSON. */
+  /** Null if the body is not a JSON object. */
   readonly json: Record<string, unknown> | null
 }
 
-/** Asks with the token; a string is sent as it is, everything else as JSON. */
+/** Sends a request with the test token. A string body is sent as is, and anything else as JSON. */
 export async function askHost(
   host: WebHost,
   method: string,

@@ -1,4 +1,3 @@
-// REST: any action, run or only looked at.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
 import type { WebHost } from '../webHost.ts'
@@ -23,7 +22,7 @@ beforeAll(async () => {
 })
 afterAll(() => host.close())
 
-it('runs an action of any kind, and with dryRun only tells what it would do', async () => {
+it('runs any action, or only previews it with dryRun', async () => {
   const ask = (body: unknown) => askHost(host, 'POST', '/api/actions', body)
   const drain = { kind: 'node.drain', node: 'node3' }
   expect(await ask(drain)).toMatchObject({ status: 200, json: { data: { id: 'op1' } } })

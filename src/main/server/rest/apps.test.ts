@@ -1,4 +1,4 @@
-// Apps over REST: which action each route makes of a script's body.
+// Tests how each app route converts its request body to an action.
 import { afterEach, expect, it } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -20,7 +20,7 @@ const found = {
   context: 'held',
 }
 
-/** Why the action is refused when it is run. */
+/** If set, running the action throws this error. */
 let refusal: AppError | null = null
 afterEach(() => {
   refusal = null
@@ -28,7 +28,7 @@ afterEach(() => {
 
 const asked: Record<'looks' | 'lookUps', unknown[]> = { looks: [], lookUps: [] }
 
-/** The action that the route runs. */
+/** Calls a route and returns the action that it ran. */
 async function actionOf(
   method: string,
   path: string,
@@ -65,7 +65,7 @@ async function actionOf(
   return action
 }
 
-it('POST /create deploys what the repository holds, with what the script asks for', async () => {
+it('POST /create deploys the repository with the requested options', async () => {
   const body = {
     app_name: 'my-app',
     github_url: 'https://git.example/my-app',
@@ -117,14 +117,14 @@ it.each([
   expect(await actionOf(method, path, body)).toMatchObject(action)
 })
 
-it('POST /api/apps/NAME/deploy builds the commit that is named, and stays on the branch', async () => {
+it('POST /api/apps/NAME/deploy builds the given commit and keeps the branch', async () => {
   const path = '/api/apps/:app/deploy'
   const action = { kind: 'app.deploy', app: 'shop', source: shop.source, commit: found.commit }
   expect(await actionOf('POST', path, { commit: found.commit })).toMatchObject(action)
   expect(asked).toMatchObject({ looks: [{ ...shop.source, ref: found.commit }], lookUps: [{ app: 'shop' }] })
 })
 
-it('refuses what it does not know, and a version that is not there', async () => {
+it('rejects unknown fields and versions', async () => {
   await expect(actionOf('PATCH', '/api/apps/:app', { autodeploy: true })).rejects.toThrow('autodeploy')
   await expect(actionOf('POST', '/api/apps/:app/switch', { commit: 'ffff' })).rejects.toMatchObject({
     field: 'commit',
@@ -137,12 +137,12 @@ it.each([
   ['POST', '/create', { ...create, github_url: '' }, 'github_url'],
   ['PATCH', '/api/apps/:app', { memory_limit: 1 }, 'memory_limit'],
   ['PATCH', '/api/apps/:app', { health_check: 'a\nb' }, 'health_check'],
-])('%s %s with %j is refused at the field as it was written', async (method, path, body, field) => {
+])('rejects %s %s with %j at the REST field name', async (method, path, body, field) => {
   const hint = `Correct the field ${field}.`
   await expect(actionOf(method, path, body)).rejects.toMatchObject({ field, hint })
 })
 
-it('names a field as scripts do where the action is refused later, and where one is misspelt', async () => {
+it('uses REST field names for misspelled fields and for errors from the action', async () => {
   await expect(actionOf('PATCH', '/api/apps/:app', { memory_limt: 1 })).rejects.toMatchObject({
     field: 'memory_limt',
     hint: 'Did you mean memory_limit?',

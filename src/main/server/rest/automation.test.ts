@@ -1,4 +1,4 @@
-// Rules over REST, kept by the whole application.
+// Tests the automation routes against the whole application.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { App } from '../../app.ts'
@@ -21,7 +21,7 @@ afterAll(async () => {
 
 const actions = [{ kind: 'service.restart', service: 'web' }]
 
-it('a rule is added in plain words, listed, switched off and removed', async () => {
+it('adds a rule with a plain-English schedule, then lists, disables and removes it', async () => {
   const rule = { name: 'Restart web', schedule: 'weekdays at 8', timeZone: 'Europe/Berlin', actions }
   const added = await askHost(host, 'POST', '/api/automation', rule)
   const when = { kind: 'schedule', words: 'weekdays at 08:00', cron: '0 8 * * 1-5', catchUp: true }
@@ -39,12 +39,12 @@ it.each([
   [{ schedule: 'whenever' }, 'schedule'],
   [{}, 'schedule'],
   [{ schedule: 'hourly', actions: [{ kind: 'service.remove', service: 'web' }] }, 'actions'],
-])('%o is refused, naming the field %s', async (part, field) => {
+])('rejects %o at the field %s', async (part, field) => {
   const answer = await askHost(host, 'POST', '/api/automation', { name: 'x', actions, ...part })
   expect(answer).toMatchObject({ status: 400, json: { code: 'input.invalid', field } })
 })
 
-it('PATCH edits what a backup rule does, keeps its id, and validates like a new rule', async () => {
+it('PATCH changes the actions of a backup rule, keeps its ID and validates it like a new rule', async () => {
   const backup = { kind: 'backup.create', sources: [], destination: 'nas', keep: { copies: 7, days: 0 } }
   const rule = { name: 'Nightly', schedule: 'daily at 3', actions: [backup] }
   const added = await askHost(host, 'POST', '/api/automation', rule)

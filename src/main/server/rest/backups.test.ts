@@ -1,4 +1,4 @@
-// Destinations of backups over REST, kept by the whole application.
+// Tests the backup destination routes against the whole application.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-it('a destination is tried, added without its passphrase in any answer, and removed', async () => {
+it('validates, adds and removes a destination, and never returns its passphrase', async () => {
   const draft = {
     name: 'nas',
     place: { kind: 'folder', path: join(folder, 'missing') },

@@ -1,4 +1,4 @@
-// REST: making, joining, leaving, unlocking, join tokens; over real HTTP, with handlers that only remember.
+// Tests the init, join, leave, unlock and join token routes over HTTP, with stub handlers.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
@@ -49,7 +49,7 @@ beforeEach(() => {
 const ask = (method: string, path: string, body?: unknown) =>
   askHost(host, method, `/api/swarm/${path}`, body)
 
-describe('a right request', () => {
+describe('a valid request', () => {
   it.each([
     [
       'init',
@@ -89,7 +89,7 @@ describe('a right request', () => {
     expect(calls).toMatchObject([{ method: 'actions.run', input: { connectionId: 'only', action } }])
   })
 
-  it('answers a swarm made under autolock with its key, which nothing else here gives out', async () => {
+  it('returns the unlock key when it creates a swarm with autolock', async () => {
     const made = await ask('POST', 'init', { advertiseAddr: '10.0.0.11', autolock: true })
     expect(made.json).toEqual({ success: true, data: { ...operation, unlockKey } })
     expect(calls.map(({ method }) => method)).toEqual(['actions.run', 'swarm.unlockKey'])
@@ -97,18 +97,18 @@ describe('a right request', () => {
     expect(await ask('POST', 'init', { advertiseAddr: '10.0.0.11', autolock: true })).toMatchObject({
       status: 504,
       json: {
-        error: 'The swarm is made, but its unlock key could not be read. No answer.',
+        error: 'The swarm was created, but its unlock key could not be read. No answer.',
         hint: expect.stringContaining('docker swarm unlock-key'),
       },
     })
   })
 
-  it('answers the token of a role with the line for it', async () => {
+  it('returns the join token and the join command for a role', async () => {
     expect((await ask('GET', 'join-token/worker')).json).toEqual({ success: true, data: way })
     expect(calls).toEqual([{ method: 'swarm.joinToken', input: { connectionId: 'only', role: 'worker' } }])
   })
 
-  it('answers a rotation with the new token and the operation', async () => {
+  it('returns the new token and the operation after a rotation', async () => {
     const answer = await ask('POST', 'join-token/worker/rotate')
     expect(answer.json).toEqual({ success: true, data: { ...way, operation } })
     expect(calls.map(({ method }) => method)).toEqual(['actions.run', 'swarm.joinToken'])
@@ -116,7 +116,7 @@ describe('a right request', () => {
   })
 })
 
-describe('a wrong request', () => {
+describe('an invalid request', () => {
   it.each([
     ['POST', 'init', {}, 'advertiseAddr'],
     ['POST', 'init', { advertiseAddr: '10.0.0.11/24' }, 'advertiseAddr'],
@@ -128,7 +128,7 @@ describe('a wrong request', () => {
     ['POST', 'unlock', { key: 'nonsense' }, 'key'],
     ['GET', 'join-token/boss', undefined, 'role'],
     ['POST', 'join-token/boss/rotate', {}, 'role'],
-  ])('%s /%s %j is refused at its field', async (method, path, body, field) => {
+  ])('%s /%s %j is rejected at the invalid field', async (method, path, body, field) => {
     const answer = await ask(method, path, body)
     expect(answer).toMatchObject({ status: 400, json: { success: false, code: 'input.invalid', field } })
     expect(JSON.stringify(answer.json)).not.toContain(joinToken)

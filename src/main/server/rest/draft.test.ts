@@ -1,4 +1,3 @@
-// What scripts may write for a service.
 import { expect, it } from 'vitest'
 import { draftOf } from './draft.ts'
 
@@ -11,7 +10,7 @@ const field = (body: Record<string, unknown>): unknown => {
   }
 }
 
-it('needs a name and an image only, and runs once then', () => {
+it('needs only a name and an image, and defaults to one replica', () => {
   expect(draftOf(web)).toMatchObject({
     ...web,
     mode: { kind: 'replicated', replicas: 1 },
@@ -21,7 +20,7 @@ it('needs a name and an image only, and runs once then', () => {
   expect(field({ name: 'web' })).toBe('image')
 })
 
-it('takes replicas and mode in short or as the form has them', () => {
+it('accepts replicas and mode in short or full form', () => {
   const three = { kind: 'replicated', replicas: 3 }
   expect(draftOf({ ...web, replicas: 3 }).mode).toEqual(three)
   expect(draftOf({ ...web, mode: 'replicated', replicas: 3 }).mode).toEqual(three)
@@ -30,20 +29,20 @@ it('takes replicas and mode in short or as the form has them', () => {
   expect(draftOf({ ...web, mode: 'global' }).mode).toEqual({ kind: 'global' })
 })
 
-it('takes variables as a record, as NAME=value or as the form has them', () => {
+it('accepts variables as a record, as NAME=value or in full form', () => {
   const env = [{ name: 'A', value: 'b=c' }]
   expect(draftOf({ ...web, env: { A: 'b=c' } }).env).toEqual(env)
   expect(draftOf({ ...web, env: ['A=b=c'] }).env).toEqual(env)
   expect(draftOf({ ...web, env }).env).toEqual(env)
 })
 
-it('lets the engine choose a port that is not named', () => {
+it('lets Docker choose the published port if it is omitted', () => {
   expect(draftOf({ ...web, ports: [{ target: 80 }] }).ports).toEqual([
     { published: null, target: 80, protocol: 'tcp', mode: 'ingress' },
   ])
 })
 
-it('refuses what cannot be at the field as it was written', () => {
+it('reports an invalid value at the field that the request used', () => {
   expect(field({ ...web, replicas: -1 })).toBe('replicas')
   expect(field({ ...web, replicas: 'x' })).toBe('replicas')
   expect(field({ ...web, mode: 'many' })).toBe('mode')

@@ -1,4 +1,4 @@
-// REST: a service as scripts write it down, shorter than the form's: `{"name":"web","image":"nginx","replicas":2}`.
+// Parses the REST shorthand for a service, such as `{"name":"web","image":"nginx","replicas":2}`.
 import { z } from 'zod'
 import { replicaCount, serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
 import { parseInput } from './request.ts'
@@ -10,13 +10,12 @@ const short = z.looseObject({
   ports: z.array(z.unknown()).optional(),
 })
 
-/** Describes the bodies that `draftOf` accepts. */
+/** Describes the bodies that `parseServiceBody` accepts. */
 export const serviceBody = z.object({ ...serviceDraft.shape, ...short.shape })
 
 /**
- * The draft that a body means. Besides the whole form of a draft: `replicas` beside or instead of `mode` (1 where neither
- * is given), `mode` as a word, `env` as `{"NAME":"value"}` or `["NAME=value"]`, `published` left out of a port.
- * Throws `input.invalid` at the field.
+ * Accepts a full draft and these shorthands: a top-level `replicas` (default 1), `mode` as a string, `env` as
+ * `{"NAME":"value"}` or `["NAME=value"]`, and ports without `published`. Throws `input.invalid` at the field.
  */
 export function draftOf(body: Readonly<Record<string, unknown>>): ServiceDraft {
   const { replicas, mode, env, ports, ...rest } = parseInput(short, body)
@@ -36,7 +35,7 @@ function modeOf(mode: z.infer<typeof short>['mode'], replicas: number): unknown 
 const pairs = (env: Readonly<Record<string, string>>): unknown[] =>
   Object.entries(env).map(([name, value]) => ({ name, value }))
 
-/** `NAME=value`; all after the first = is the value. What is no text is the draft's to judge. */
+/** Splits `NAME=value` at the first `=`. Other types are left for the draft schema to validate. */
 function variable(given: unknown): unknown {
   if (typeof given !== 'string') return given
   const equals = given.indexOf('=')

@@ -131,19 +131,24 @@ describe('access', { timeout: 30_000 }, () => {
     [{ role: 'viewer' }, 'access.denied'],
     [{ role: 'operator', stacks: ['other'] }, 'engine.notFound'],
     [{ role: 'operator', stacks: ['shop'] }, 'allowed'],
-  ] satisfies [Partial<PersonDraft>, string][])('is that of a terminal for %j', async (draft, expected) => {
-    const client = await clientFor({ ...draft, ...('stacks' in draft && { clusters: [connectionId] }) })
-    const tasks = await admin.services.tasks({ connectionId, service: 'shop_web' })
-    const target = { kind: 'task', id: tasks.find(({ phase }) => phase === 'running')?.id ?? '' } as const
-    const outcomes = await Promise.allSettled([
-      client.terminals.open({ connectionId, target, size: { cols: 80, rows: 24 } }),
-      client.actions.run({ connectionId, action: exec('date') }),
-      addRule(client, exec('date')),
-    ])
-    expect(outcomes).toMatchObject(
-      outcomes.map(() => (expected === 'allowed' ? { status: 'fulfilled' } : { reason: { code: expected } })),
-    )
-  })
+  ] satisfies [Partial<PersonDraft>, string][])(
+    'follows the same rules as a terminal for %j',
+    async (draft, expected) => {
+      const client = await clientFor({ ...draft, ...('stacks' in draft && { clusters: [connectionId] }) })
+      const tasks = await admin.services.tasks({ connectionId, service: 'shop_web' })
+      const target = { kind: 'task', id: tasks.find(({ phase }) => phase === 'running')?.id ?? '' } as const
+      const outcomes = await Promise.allSettled([
+        client.terminals.open({ connectionId, target, size: { cols: 80, rows: 24 } }),
+        client.actions.run({ connectionId, action: exec('date') }),
+        addRule(client, exec('date')),
+      ])
+      expect(outcomes).toMatchObject(
+        outcomes.map(() =>
+          expected === 'allowed' ? { status: 'fulfilled' } : { reason: { code: expected } },
+        ),
+      )
+    },
+  )
 
   it('is refused on a read-only connection', async () => {
     const endpoint = { kind: 'local', socket: `${app.home}/none.sock` } as const

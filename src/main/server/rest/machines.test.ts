@@ -1,4 +1,4 @@
-// REST: machines into a swarm, in one request; with handlers that answer as a set-up does.
+// Tests POST /api/swarm/machines with stub setup handlers.
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
@@ -82,7 +82,7 @@ beforeEach(() => {
 })
 const ask = (body: unknown) => askHost(host, 'POST', '/api/swarm/machines', body)
 
-it('tells what it would do and leaves nothing behind', async () => {
+it('a dry run returns the plan and removes its draft', async () => {
   const { json } = await ask({ machines: ['ops@10.0.0.4:2222'], dryRun: true })
   expect(json).toMatchObject({ data: { repairs: [{ label: 'Install Docker', chosen: false }], steps: [{}] } })
   expect(choices.machines).toMatchObject([
@@ -91,7 +91,7 @@ it('tells what it would do and leaves nothing behind', async () => {
   expect(removed).toBe(1)
 })
 
-it('repairs nothing unasked, and says what is missing', async () => {
+it('reports what is missing, and runs repairs only if requested', async () => {
   const machines = ['10.0.0.4']
   expect(await ask({ machines })).toMatchObject({
     status: 409,
@@ -101,7 +101,7 @@ it('repairs nothing unasked, and says what is missing', async () => {
   expect(removed).toBe(1)
 })
 
-it('refuses an address that is none, at its field', async () => {
+it('rejects an invalid address at its field', async () => {
   expect(await ask({ machines: ['10.0.0.4', 'a b'] })).toMatchObject({
     status: 400,
     json: { field: 'machines.1' },

@@ -1,5 +1,5 @@
-// REST on secrets, configs, networks and logins, over real HTTP, through the whole program, with the simulated swarm behind it: what
-// bad input gets, and that what is large or not text arrives whole.
+// Tests the routes for secrets, configs, networks and credentials against the whole application and the demo
+// swarm, including invalid input and large or binary content.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { App } from '../../app.ts'
@@ -47,7 +47,7 @@ async function ask(method: string, path: string, body?: unknown) {
   return { status: answer.status, success, data, error, code, field }
 }
 
-it('splits a share’s whole address, and lets other fields override its options', async () => {
+it('splits a share’s full address, and lets other fields override its options', async () => {
   const nfs = { server: 'nas.test:/srv /mnt nfs vers=4.1,soft 0 0', retry: 'hard' }
   const { data } = await ask('POST', 'volumes', { name: 'pasted', nfs })
   expect(data).toMatchObject({
@@ -55,7 +55,7 @@ it('splits a share’s whole address, and lets other fields override its options
   })
 })
 
-it('the login of a Git server is kept until it is forgotten, and never told', async () => {
+it('saves and removes Git credentials, and never returns the token', async () => {
   const login = { url: 'https://git.example/shop.git', username: 'mia', token: 'hunter2' }
   const kept = await ask('PUT', '/api/git-login', login)
   expect(kept.data).toEqual({ server: 'https://git.example', persistent: false })
@@ -113,15 +113,18 @@ describe('bad input', () => {
     ['GET', 'networks/nobody', undefined, 404, 'engine.notFound', undefined],
     ['DELETE', 'networks/nobody', undefined, 404, 'engine.notFound', undefined],
     ['DELETE', 'networks/bridge', undefined, 400, 'input.invalid', 'network'],
-  ])('%s %s %j is answered with its place', async (method, path, body, status, code, field) => {
-    const answer = await ask(method, path, body)
-    expect(answer).toMatchObject({ status, success: false, code, error: expect.stringMatching(/\w \w/) })
-    expect(answer.field).toBe(field)
-    expect(answer.error).not.toContain('taken out of what was written down')
-  })
+  ])(
+    '%s %s %j returns the expected error code and field',
+    async (method, path, body, status, code, field) => {
+      const answer = await ask(method, path, body)
+      expect(answer).toMatchObject({ status, success: false, code, error: expect.stringMatching(/\w \w/) })
+      expect(answer.field).toBe(field)
+      expect(answer.error).not.toContain('redacted from the recorded action')
+    },
+  )
 })
 
-it('the largest config arrives whole, and comes back as it was', async () => {
+it('round-trips a binary config of the maximum size', async () => {
   const bytes = Buffer.alloc(
     1000 * 1024 - 1,
     Uint8Array.from({ length: 251 }, (_, at) => at),
@@ -134,14 +137,14 @@ it('the largest config arrives whole, and comes back as it was', async () => {
   expect(Buffer.from(String(data?.['base64']), 'base64').equals(bytes)).toBe(true)
 })
 
-it('a secret that a driver keeps is made without a value', async () => {
+it('creates a secret with a driver and no value', async () => {
   expect(await ask('POST', 'secrets', { name: 'kept', driver: 'vault:latest' })).toMatchObject({
     status: 201,
   })
   expect((await ask('GET', 'secrets/kept')).data).toMatchObject({ driver: 'vault:latest', bytes: null })
 })
 
-it('a rotation is answered when it has ended', async () => {
+it('responds to a rotation when it has finished', async () => {
   expect(await ask('POST', 'secrets', { name: 'turned', generate: 16 })).toMatchObject({ status: 201 })
   expect(await ask('POST', 'secrets/turned/rotate', { text: 'x', keep: 0 })).toMatchObject({
     status: 200,

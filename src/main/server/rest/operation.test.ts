@@ -1,4 +1,4 @@
-// What scripts are told of a change: over real HTTP, with an operation that ends as each test says.
+// Tests the HTTP response for each way that an operation can finish.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -40,7 +40,7 @@ beforeAll(async () => {
 afterAll(() => host.close())
 
 const compose = 'services: {web: {image: nginx}}'
-/** One of each kind: it waits by its body, by its address, and by itself. */
+/** Covers `wait` in the body, `wait` in the query, and routes that wait by default. */
 const routes: readonly (readonly [string, string, object])[] = [
   ['POST', 'swarm/deploy-stack', { name: 'shop', compose, wait: 0.3 }],
   ['PUT', 'swarm/services/web/image?wait=0.3', { image: 'web:2' }],
@@ -57,12 +57,12 @@ it.each([
   ['converged', null, 200, undefined, undefined],
   ['failed', null, 502, 'operation.failed', 'Updating web failed: exit code 3.'],
   ['failed', refused, 400, 'engine.invalid', refused.message],
-  ['paused', null, 502, 'operation.failed', 'Updating web stopped half-way: exit code 3.'],
+  ['paused', null, 502, 'operation.failed', 'Updating web stopped partway: exit code 3.'],
   ['rolledBack', null, 502, 'operation.failed', 'Updating web was rolled back: exit code 3.'],
-  ['stopped', null, 409, 'engine.conflict', 'Updating web was stopped by hand: exit code 3.'],
-  ['superseded', null, 409, 'engine.conflict', 'Updating web was overtaken by another change: exit code 3.'],
-  ['running', null, 504, 'timeout', 'Updating web goes on, but has not ended in time: exit code 3.'],
-] as const)('a change that is %s', async (state, reason, status, code, error) => {
+  ['stopped', null, 409, 'engine.conflict', 'Updating web was stopped manually: exit code 3.'],
+  ['superseded', null, 409, 'engine.conflict', 'Updating web was superseded by another change: exit code 3.'],
+  ['running', null, 504, 'timeout', 'Updating web did not finish in time and is still running: exit code 3.'],
+] as const)('reports an operation in the state %s', async (state, reason, status, code, error) => {
   end = { state, error: reason, detail: 'exit code 3' }
   for (const [method, path, body] of routes) {
     const answer = await askHost(host, method, `/api/${path}`, body)
@@ -78,7 +78,7 @@ it('a failed job is a 502 with its exit code', async () => {
   expect(answer).toMatchObject({ status: 502, json: { details: { exitCode: 3 } } })
 })
 
-it('answers at once, or after a while, where the script has named no time', async () => {
+it('responds immediately without wait, and rejects an invalid wait', async () => {
   end = { state: 'failed' }
   const scaled = await askHost(host, 'POST', '/api/swarm/services/web/scale', { replicas: 2 })
   expect(scaled).toMatchObject({ status: 200, json: { success: true, data: { state: 'running' } } })
@@ -86,7 +86,7 @@ it('answers at once, or after a while, where the script has named no time', asyn
   expect(wrong).toMatchObject({ status: 400, json: { field: 'wait' } })
 })
 
-it('takes a node that somebody else removed first as removed', async () => {
+it('succeeds if someone else removed the node first', async () => {
   end = { state: 'superseded' }
   nodeIsThere = false
   expect(await askHost(host, 'DELETE', '/api/swarm/nodes/node1')).toMatchObject({ status: 200 })

@@ -45,7 +45,7 @@ export const waitQuery = z.object({
 })
 export const operationQuery = connectionQuery.extend(waitQuery.shape)
 
-/** With 0 seconds, the response is sent as soon as the engine has accepted the change. */
+/** With 0 seconds, the response is sent as soon as Docker has accepted the change. */
 export function waitFromQuery(request: RestRequest, defaultSeconds = 0): Wait {
   const seconds = parseQuery(waitQuery, request).wait ?? defaultSeconds
   return { seconds, isDeadline: seconds > 0 }
@@ -67,7 +67,7 @@ export async function runAction(request: RestRequest, action: ActionInput, secon
 
 /**
  * Returns the operation when it has finished or the wait is over. Throws `OperationError` if it did not succeed.
- * @param shown builds the `data` of the error response
+ * @param toErrorData builds the `data` of the error response
  */
 export async function waitForOperation(
   { client, signal }: Pick<RestRequest, 'client' | 'signal'>,
@@ -99,11 +99,11 @@ export async function waitForOperation(
 const ends: Readonly<
   Record<Exclude<OperationState, 'converged'>, { readonly code: ErrorCode; readonly became: string }>
 > = {
-  running: { code: 'timeout', became: 'goes on, but has not ended in time' },
+  running: { code: 'timeout', became: 'did not finish in time and is still running' },
   failed: { code: 'operation.failed', became: 'failed' },
-  paused: { code: 'operation.failed', became: 'stopped half-way' },
+  paused: { code: 'operation.failed', became: 'stopped partway' },
   rolledBack: { code: 'operation.failed', became: 'was rolled back' },
-  stopped: { code: 'engine.conflict', became: 'was stopped by hand' },
-  superseded: { code: 'engine.conflict', became: 'was overtaken by another change' },
-  detached: { code: 'engine.conflict', became: 'has not ended' },
+  stopped: { code: 'engine.conflict', became: 'was stopped manually' },
+  superseded: { code: 'engine.conflict', became: 'was superseded by another change' },
+  detached: { code: 'engine.conflict', became: 'has not finished' },
 }

@@ -1,10 +1,10 @@
-// A part of a list, for scripts that read a long one page by page: `?limit=N`, then `?limit=N&after=NEXT`.
+// Pagination for lists: `?limit=N`, then `?limit=N&after=NEXT`.
 import { AppError } from '../../../shared/errors.ts'
 import { recordOf, textOf } from '../../../shared/util/json.ts'
 import type { RestResponse } from './response.ts'
 
 /**
- * The answer as it is where it is no list, or where neither is asked for.
+ * Returns the response unchanged if it is not a list or if neither parameter is set.
  * @throws AppError `input.invalid`
  */
 export function pageOf(answer: RestResponse, query: URLSearchParams): RestResponse {
@@ -14,19 +14,19 @@ export function pageOf(answer: RestResponse, query: URLSearchParams): RestRespon
   const all: readonly unknown[] = answer.data
   const most = limit === null ? all.length : Number(limit)
   if (limit !== null && !/^[1-9]\d*$/.test(limit))
-    throw new AppError('input.invalid', 'Enter a whole number from 1 on.', { field: 'limit' })
+    throw new AppError('input.invalid', 'Enter a whole number of 1 or more.', { field: 'limit' })
   const from = after === null ? 0 : all.findIndex((item, at) => keyOf(item, at) === after) + 1
   if (after !== null && from === 0)
-    throw new AppError('input.invalid', `${after} is not in this list any more.`, {
+    throw new AppError('input.invalid', `${after} is no longer in this list.`, {
       field: 'after',
-      hint: 'Begin again without after.',
+      hint: 'Start again from the first page, without the after parameter.',
     })
   const data = all.slice(from, from + most)
   if (from + most >= all.length) return { ...answer, data }
   return { ...answer, data, extra: { ...answer.extra, next: keyOf(data.at(-1), from + most - 1) } }
 }
 
-/** Its id, its name where it has none, and its number in the list where it has neither. */
+/** An item's cursor is its ID, falling back to its name and then to its position. */
 function keyOf(item: unknown, at: number): string {
   const { id, name } = recordOf(item)
   return textOf(id) || textOf(name) || String(at + 1)

@@ -1,4 +1,4 @@
-// The envelope of every REST answer, and the HTTP status of every error code. Scripts rest on both.
+// The envelope of REST responses and the HTTP status of each error code. Users' scripts depend on both.
 import type { ServerResponse } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
 import type { AppError, ErrorCode } from '../../../shared/errors.ts'
@@ -15,10 +15,10 @@ export const data = (value: unknown, extra?: Json): RestResponse => ({
   ...(extra && { extra }),
 })
 
-/** What keeps a machine or its engine from being reached is never the caller's: 502. */
+/** Failures to reach a host or Docker are not the caller's fault, so they all map to 502. */
 type WayCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
 
-/** Every other code has its own, so that none is forgotten. */
+/** Exhaustive, so that a new error code does not compile without a status. */
 const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   'input.invalid': 400,
   'connection.ambiguous': 400,
@@ -65,7 +65,7 @@ const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   'setup.running': 409,
   'setup.notReady': 409,
   'backup.damaged': 409,
-  // What was asked for is right: the machines, the swarm or others that were asked did not do their part.
+  // The request was valid, but a node, the swarm or an external service failed.
   'connection.notConnected': 502,
   'link.lost': 502,
   'swarm.noQuorum': 502,
@@ -90,7 +90,7 @@ const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   internal: 500,
   'desktop.failed': 500,
   'store.failed': 500,
-  // The program is ending, or its link to the caller broke: another try may be answered.
+  // Swarmdeck is shutting down or lost its connection to the caller. A retry may succeed.
   cancelled: 503,
   'rpc.disconnected': 503,
   timeout: 504,
@@ -100,7 +100,7 @@ const isWayCode = (code: ErrorCode): code is WayCode => /^(?:ssh|docker|tls)\./.
 
 export const statusOf = (code: ErrorCode): number => (isWayCode(code) ? 502 : statuses[code])
 
-/** `{"success":true,"data":…,"count":n}`, count on lists. */
+/** Sends `{"success":true,"data":…}`, with `count` for lists. */
 export async function sendData(
   response: ServerResponse,
   status: number,
@@ -113,7 +113,7 @@ export async function sendData(
   else await sendPieces(response, status, json, listPieces(data, extra))
 }
 
-/** Items of a list that are written at once: ten thousand services are 10 MB, which are never held as a whole. */
+/** Long lists are streamed so that their JSON is never all in memory: 10,000 services take 10 MB. */
 const portion = 100
 
 async function* listPieces(items: readonly unknown[], extra: object): AsyncGenerator<string> {
@@ -127,7 +127,7 @@ async function* listPieces(items: readonly unknown[], extra: object): AsyncGener
   yield `],${JSON.stringify({ count: items.length, ...extra }).slice(1)}\n`
 }
 
-/** `{"success":false,"error":"…","code":"…","hint":"…"}`, with `field`, `details` and `data` where the error has them. */
+/** `{"success":false,"error":"…","code":"…","hint":"…"}`, with `field`, `details` and `data` if the error has them. */
 export function sendError(
   response: ServerResponse,
   error: AppError & { readonly data?: unknown },
@@ -165,8 +165,8 @@ export const sendText = (response: ServerResponse, pieces: AsyncIterable<string>
   sendPieces(response, 200, 'text/plain', pieces)
 
 /**
- * Sends pieces of text as they come. The first one is awaited before the headers, so that a failure to begin is still a
- * proper error; a failure later ends the text with a line that says so and breaks the transfer off.
+ * Streams chunks as they arrive. The headers wait for the first chunk, so that an early failure still gets a
+ * normal error response. After a later failure, the caller appends an error line and closes the connection.
  */
 async function sendPieces(
   response: ServerResponse,

@@ -1,4 +1,4 @@
-// The browser host over real HTTP, with handlers that only remember: routes, envelope, statuses, refusals.
+// Tests routing, envelopes, statuses and validation over HTTP, with stub handlers that record their calls.
 import { request as httpRequest } from 'node:http'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
@@ -9,7 +9,7 @@ import { askHost, startTestHost, token } from '../../../testing/server/webHostFi
 
 type Calls = { method: string; input: unknown; via: string; signal: AbortSignal }[]
 const calls: Calls = []
-/** What a handler answers instead of the usual. */
+/** Overrides a handler's default result. */
 const answers = new Map<string, () => unknown>()
 
 const connectionNamed = (id: string) => sampleConnection({ id, name: id })
@@ -87,8 +87,8 @@ const ask = (method: string, path: string, body?: unknown, headers?: Record<stri
   askHost(host, method, path, body, headers)
 const lastCall = () => calls.at(-1)
 
-describe('a right request', () => {
-  it('is answered in the envelope, with a count on lists', async () => {
+describe('a valid request', () => {
+  it('gets the success envelope, with a count for lists', async () => {
     const list = await ask('GET', '/api/connections')
     expect(list.status).toBe(200)
     expect(list.json).toEqual({ success: true, data: [connectionNamed('only')], count: 1 })
@@ -97,14 +97,14 @@ describe('a right request', () => {
     expect((await ask('DELETE', '/api/connections/only')).json).toEqual({ success: true, data: null })
   })
 
-  it('gives a list whole that is written in portions', async () => {
+  it('returns the complete list when it is streamed in chunks', async () => {
     const ids = Array.from({ length: 250 }, (_, at) => `größe-${at}`)
     answers.set('services.list', () => ids.map((id) => sampleService({ id })))
     const { json } = await ask('GET', '/api/swarm/services')
     expect(json).toMatchObject({ success: true, count: 250, data: ids.map((id) => ({ id })) })
   })
 
-  it('gives a long list page by page', async () => {
+  it('paginates a list', async () => {
     answers.set('services.list', () => ['a', 'b', 'c'].map((id) => sampleService({ id, name: `the ${id}` })))
     const page = async (query: string) => {
       const { data, count, next } = (await ask('GET', `/api/swarm/services${query}`)).json ?? {}
@@ -152,7 +152,7 @@ describe('a right request', () => {
       { role: 'worker', force: true },
       { kind: 'node.role', node: 'n1', force: true },
     ],
-  ])('%s /api/swarm%s runs the action as REST', async (method, path, body, action) => {
+  ])('%s /api/swarm%s runs the action with a REST caller', async (method, path, body, action) => {
     const answer = await ask(method, `/api/swarm${path}`, body)
     expect(answer.json).toMatchObject({ success: true, data: { id: 'op1' } })
     expect(lastCall()).toMatchObject({
@@ -167,7 +167,7 @@ describe('a right request', () => {
     ['n1?force=true', 'n1', true],
     ['n1?force', 'n1', true],
     ['n1?force=0', 'n1', false],
-  ])('DELETE /api/swarm/nodes/%s answers when the node is gone', async (path, node, force) => {
+  ])('DELETE /api/swarm/nodes/%s responds when the node has been removed', async (path, node, force) => {
     answers.set('actions.get', () => ({ ...operation, state: 'converged' }))
     const answer = await ask('DELETE', `/api/swarm/nodes/${path}`)
     expect(answer).toMatchObject({ status: 200, json: { success: true, data: { state: 'converged' } } })
@@ -177,7 +177,7 @@ describe('a right request', () => {
     ])
   })
 
-  it('creates a service from a draft, with the usual defaults', async () => {
+  it('creates a service from a draft, with default values', async () => {
     const answer = await ask('POST', '/api/swarm/services', {
       name: 'web',
       image: 'nginx:1.27',
@@ -189,7 +189,7 @@ describe('a right request', () => {
     })
   })
 
-  it('reads everything else from its handler', async () => {
+  it('passes the other routes to their handlers', async () => {
     for (const path of ['services', 'nodes', 'networks', 'events?limit=5', 'stacks', 'services/web/tasks']) {
       const answer = await ask('GET', `/api/swarm/${path}`)
       expect([path, answer.json]).toEqual([path, { success: true, data: [], count: 0 }])
@@ -201,14 +201,14 @@ describe('a right request', () => {
     expect(lastCall()?.input).toEqual({ id: 'only', readOnly: true })
   })
 
-  it('names the connection with ?connection=ID', async () => {
+  it('selects the connection with ?connection=ID', async () => {
     await ask('GET', '/api/swarm/services?connection=c7')
     expect(calls).toMatchObject([{ method: 'services.list', input: { connectionId: 'c7' } }])
   })
 })
 
-describe('a wrong request', () => {
-  it('without or with a wrong token gets 401 and reaches no handler', async () => {
+describe('an invalid request', () => {
+  it('with a missing or wrong token gets 401 and reaches no handler', async () => {
     for (const authorization of ['', 'Bearer nonsense', `Basic ${token}`, token]) {
       const answer = await ask('GET', '/api/connections', undefined, { authorization })
       expect(answer.status).toBe(401)
@@ -222,7 +222,7 @@ describe('a wrong request', () => {
     expect(calls).toEqual([])
   })
 
-  it('by a foreign name or from a foreign page gets 403', async () => {
+  it('with an unknown Host or Origin gets 403', async () => {
     const foreign: Record<string, string>[] = [
       { host: 'evil.example:80' },
       { origin: 'http://evil.example' },
@@ -256,7 +256,7 @@ describe('a wrong request', () => {
     ['GET', '/api/swarm/events?limit=0', undefined, 'limit'],
     ['GET', '/api/swarm/services?limit=0', undefined, 'limit'],
     ['GET', '/api/swarm/services?after=gone', undefined, 'after'],
-  ])('%s %s %j is refused at its field', async (method, path, body, field) => {
+  ])('%s %s %j is rejected at the invalid field', async (method, path, body, field) => {
     const answer = await ask(method, path, body)
     expect(answer.status).toBe(400)
     expect(answer.json).toMatchObject({ success: false, code: 'input.invalid', field })
@@ -264,7 +264,7 @@ describe('a wrong request', () => {
     expect(calls.map((call) => call.method)).not.toContain('actions.run')
   })
 
-  it('with a body that is no JSON object, or far too large, is refused and answered', async () => {
+  it('with a body that is not a JSON object or is too large gets an error response', async () => {
     for (const body of ['{', '[1]', '"x"', '1']) {
       expect((await ask('POST', '/api/connections', body)).json).toMatchObject({ code: 'input.invalid' })
     }
@@ -273,7 +273,7 @@ describe('a wrong request', () => {
     expect((await ask('GET', '/api/connections')).status).toBe(200)
   })
 
-  it('for a route or a method that is not there gets 404 or 405', async () => {
+  it('for an unknown route or method gets 404 or 405', async () => {
     expect(await ask('POST', '/api/swarm/explode', {})).toMatchObject({
       status: 404,
       json: { code: 'rest.unknownRoute' },
@@ -285,7 +285,7 @@ describe('a wrong request', () => {
     expect((await ask('POST', '/')).status).toBe(405)
   })
 
-  it('without a connection where there are several or none is told so', async () => {
+  it('without ?connection fails unless exactly one connection exists', async () => {
     answers.set('connections.list', () => [connectionNamed('a'), connectionNamed('b')])
     expect(await ask('GET', '/api/swarm/services')).toMatchObject({
       status: 400,
@@ -296,8 +296,8 @@ describe('a wrong request', () => {
   })
 })
 
-describe('what handlers refuse', () => {
-  it.each(['draft.name', 'action.draft.name'])('%s is the field `name` of the script', async (field) => {
+describe('handler errors', () => {
+  it.each(['draft.name', 'action.draft.name'])('an error at %s is reported at `name`', async (field) => {
     const taken = new AppError('engine.conflict', 'There is a service named web already.', { field })
     answers.set('actions.run', () => Promise.reject(taken))
     const answer = await ask('POST', '/api/swarm/services', { name: 'web', image: 'nginx' })
@@ -337,7 +337,7 @@ describe('what handlers refuse', () => {
     expect((await ask('POST', '/api/connections', draft)).status).toBe(201)
   })
 
-  it('a host may hold the login and the port', async () => {
+  it('the host field may include the user and the port', async () => {
     const endpoint = { kind: 'ssh', host: 'root@10.0.0.1:2222', jump: [{ host: 'ops@gate' }] }
     expect((await ask('POST', '/api/connections', { name: 'prod', endpoint })).status).toBe(201)
     expect(calls.at(-1)?.input).toMatchObject({
@@ -350,7 +350,7 @@ describe('what handlers refuse', () => {
     })
   })
 
-  it('a fault is told without its text, which only the log has', async () => {
+  it('an unexpected error is logged, and its message is not sent to the caller', async () => {
     answers.set('services.list', () => Promise.reject(new Error('hunter2')))
     const answer = await ask('GET', '/api/swarm/services')
     expect(answer.status).toBe(500)
@@ -371,7 +371,7 @@ describe('logs', () => {
     cut: false,
   })
 
-  it('come as text, notes and cut lines marked', async () => {
+  it('are sent as text, with notes and truncated lines marked', async () => {
     answers.set('logs.read', async function* () {
       yield { kind: 'lines', lines: [line('one'), { ...line('two'), cut: true }] }
       yield { kind: 'note', at: '2026-01-01T00:00:00.000Z', text: 'node3 is out of reach' }
@@ -398,7 +398,7 @@ describe('logs', () => {
     expect(stamped.text).toMatch(/^2026-01-01T00:00:00.000000001Z one\n/)
   })
 
-  it('that cannot begin are an error like any other', async () => {
+  it('get a normal error response if they fail before the first line', async () => {
     // oxlint-disable-next-line require-yield
     answers.set('logs.read', async function* () {
       throw new AppError('engine.notFound', 'There is no service web.')
@@ -409,7 +409,7 @@ describe('logs', () => {
     })
   })
 
-  it('with follow stream until the reader leaves, which aborts their handler', async () => {
+  it('stream with follow until the client disconnects, which aborts the handler', async () => {
     answers.set('logs.read', async function* () {
       yield { kind: 'lines', lines: [line('first')] }
       await new Promise(() => {})
@@ -427,7 +427,7 @@ describe('logs', () => {
     await new Promise((resolve) => signal.addEventListener('abort', resolve))
   })
 
-  it('that fail midway say so and break off', async () => {
+  it('report a failure mid-stream and close the connection', async () => {
     answers.set('logs.read', async function* () {
       yield { kind: 'lines', lines: [line('first')] }
       throw new AppError('link.lost', 'The link is gone.')
@@ -440,7 +440,7 @@ describe('logs', () => {
   })
 })
 
-it('answers a request that is no HTTP without falling over', async () => {
+it('survives a request that is not HTTP', async () => {
   await new Promise<void>((resolve) => {
     const socket = connect(host.port, '127.0.0.1', () => socket.end('NONSENSE\r\n\r\n'))
     socket.on('close', () => resolve())

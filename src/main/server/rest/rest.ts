@@ -38,7 +38,7 @@ export async function answerRest(
   } catch (error) {
     if (gone.signal.aborted) return
     const shown = asAppError(error, `${request.method} ${url.pathname}`)
-    // The client has already logged unexpected errors of contract methods. This logs those of the routes.
+    // The client already logs unexpected errors from contract methods. This logs errors from route code.
     if (shown !== error) log('error', shown.message, { error })
     if (error instanceof MethodNotAllowed) response.setHeader('allow', error.allowed.join(', '))
     // The unread part of the body must not be parsed as the next request.
@@ -52,7 +52,7 @@ export async function answerRest(
 class MethodNotAllowed extends AppError {
   readonly allowed: readonly string[]
   constructor(method: string, path: string, allowed: readonly string[]) {
-    super('rest.methodNotAllowed', `${path} does not take ${method}.`)
+    super('rest.methodNotAllowed', `${path} does not support ${method}.`)
     this.allowed = allowed
   }
 }
@@ -75,14 +75,14 @@ function findRoute(
       found.map(({ route }) => route.method),
     )
   }
-  throw new AppError('rest.unknownRoute', `This release has no route ${path}.`)
+  throw new AppError('rest.unknownRoute', `The route ${path} does not exist in this version of Swarmdeck.`)
 }
 
 function pathParts(path: string): readonly string[] {
   try {
     return path.replace(/\/$/, '').split('/').slice(1).map(decodeURIComponent)
   } catch (cause) {
-    throw new AppError('input.invalid', 'The path is not encoded as an address must be.', { cause })
+    throw new AppError('input.invalid', 'The path is not correctly URL-encoded.', { cause })
   }
 }
 

@@ -65,7 +65,7 @@ export const routes: readonly Route[] = [
   route('GET', '/api/swarm/metrics', 'Get current node and service metrics', metrics.current),
   route('GET', '/api/swarm/events', 'List cluster events', cluster.listEvents),
   route('POST', '/api/swarm/init', 'Create a swarm', cluster.init),
-  route('POST', '/api/swarm/machines', 'Add machines over SSH', machines.add),
+  route('POST', '/api/swarm/machines', 'Add servers over SSH', machines.add),
   route('POST', '/api/swarm/join', 'Join a swarm', cluster.join),
   route('POST', '/api/swarm/leave', 'Leave the swarm', act('swarm.leave')),
   route('POST', '/api/swarm/unlock', 'Unlock a manager', act('swarm.unlock')),

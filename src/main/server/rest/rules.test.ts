@@ -28,7 +28,7 @@ afterAll(async () => {
 })
 
 const restart = (service: string) => [{ kind: 'service.restart', service }]
-/** Fails at once, because there is no such node. */
+/** Fails immediately, because there is no such node. */
 const failing = [{ kind: 'node.availability', node: 'nosuch', availability: 'active' }]
 
 function apiFor(token?: string) {
@@ -61,7 +61,7 @@ describe('validation', () => {
     })
   })
 
-  it('refuses a service that does not exist, except in a rule that moves here', async () => {
+  it('rejects a service that does not exist, except in a transferred rule', async () => {
     const rule = { name: 'x', actions: [...restart('shop_web'), ...restart('nosuch')] }
     expect(await request('POST', '', { ...rule, schedule: 'hourly' })).toMatchObject(
       invalidAt('actions.1.service'),
@@ -94,7 +94,7 @@ describe('validation', () => {
     ['GET', '/nosuch/runs'],
     ['DELETE', '/nosuch'],
     ['POST', '/nosuch/run'],
-  ])('answers %s %s with 404', async (method, path) => {
+  ])('responds to %s %s with 404', async (method, path) => {
     expect(await request(method, path)).toMatchObject({ status: 404, json: { code: 'engine.notFound' } })
   })
 })
@@ -147,7 +147,7 @@ it('POST adds a load rule', async () => {
 })
 
 describe('running a rule with ?wait', () => {
-  it('answers 502 with the run if it fails', async () => {
+  it('returns 502 with the run if it fails', async () => {
     const rule = await add({ actions: failing })
     const run = { outcome: 'failed', code: 'actionFailed', trigger: 'manual' }
     expect(await request('POST', `${rule}/run?wait=30`)).toMatchObject({
@@ -169,7 +169,7 @@ describe('running a rule with ?wait', () => {
     expect(await request('GET', `/${id}`)).toMatchObject({ status: 404 })
   })
 
-  it('answers 504 if the run takes longer', async () => {
+  it('returns 504 if the run takes longer', async () => {
     expect(await request('POST', `${await add()}/run?wait=0.001`)).toMatchObject({
       status: 504,
       json: { data: { outcome: 'running' } },

@@ -1,4 +1,4 @@
-// Stacks over REST: what the routes make of a script's body, and what their answers say.
+// Tests how the stack routes convert request bodies and what they return.
 import { homedir } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
@@ -22,7 +22,7 @@ interface Call {
   readonly input: unknown
 }
 
-/** Asks one route with a body; the operation ends as told at its second look. */
+/** Calls a route. The operation reaches its final state on the second poll. */
 async function ask(
   method: string,
   path: string,
@@ -69,7 +69,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     expect(statusOf('data.atRisk')).toBe(409)
   })
 
-  it('plans, deploys that plan, and answers how it ended', async () => {
+  it('creates a plan, deploys it and returns the outcome', async () => {
     const { answer, calls } = await deploy({ name: 'shop', compose, env: { TAG: 2, ON: true } })
     expect(calls.map(({ method }) => method)).toEqual([
       'connections.list',
@@ -87,10 +87,10 @@ describe('POST /api/swarm/deploy-stack', () => {
         files: [{ path: 'docker-compose.yml', text: compose, encoding: 'utf8' }],
         compose: ['docker-compose.yml'],
         env: { TAG: '2', ON: 'true' },
-        // As docker stack deploy: a file .env is at most one of env_file.
+        // As in `docker stack deploy`, .env is read only if env_file names it.
         readsDotEnv: false,
         profiles: [],
-        // As the docker CLI takes a file from its standard input: relative binds begin where it was started.
+        // As when the Docker CLI reads from stdin, relative bind mounts start at the working directory.
         origin: { folder: process.cwd(), home: homedir() },
       },
     })
@@ -101,7 +101,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     expect(answer).toMatchObject({ kind: 'data', data: { state: 'converged', plan: { id: 'plan1' } } })
   })
 
-  it('takes variables as a list too, and the file as the JSON that it is', async () => {
+  it('accepts variables as a list and the stack file as a JSON object', async () => {
     const { calls } = await deploy({
       name: 'shop',
       compose: { services: { web: { image: 'nginx' } } },
@@ -119,7 +119,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     expect(unset.calls[1]?.input).toMatchObject({ source: { env: {} } })
   })
 
-  it('takes files as a text a path, or as a list', async () => {
+  it('accepts files as a map from path to text, or as a list', async () => {
     const asObject = await deploy({ name: 'shop', compose, files: { 'a.env': 'A=1' } })
     const asList = await deploy({ name: 'shop', compose, files: [{ path: 'a.env', text: 'A=1' }] })
     expect(asObject.calls[1]).toEqual(asList.calls[1])
@@ -128,7 +128,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     })
   })
 
-  it('takes the services of the profiles that are given, and the file as it is where none are', async () => {
+  it('selects profiles only if they are given', async () => {
     const file = 'services:\n  web: {image: web}\n  mail: {image: mail, profiles: [debug]}\n'
     const sent = async (body: object): Promise<unknown> =>
       (await deploy({ name: 'shop', compose: file, ...body })).calls[1]?.input
@@ -139,19 +139,19 @@ describe('POST /api/swarm/deploy-stack', () => {
     })
   })
 
-  it('answers only the plan to a dry run', async () => {
+  it('returns only the plan for a dry run', async () => {
     const { answer, calls } = await deploy({ name: 'shop', compose, dryRun: true, prune: true })
     expect(answer).toEqual({ kind: 'data', data: { id: 'plan1' } })
     expect(calls.map(({ method }) => method)).not.toContain('actions.run')
   })
 
-  it('answers after `wait` in any case, with how it stands', async () => {
+  it('returns the current state immediately if `wait` is 0', async () => {
     const { answer, calls } = await deploy({ name: 'shop', compose, wait: 0 })
     expect(answer).toMatchObject({ data: { state: 'running' } })
     expect(calls.map(({ method }) => method)).not.toContain('actions.get')
   })
 
-  it('is an error where tasks do not run, with the operation and its plan, and where something was refused', async () => {
+  it('fails with the operation and its plan if tasks fail, and passes on Docker errors', async () => {
     await expect(
       deploy({ name: 'shop', compose }, { state: 'failed', detail: 'web keeps failing' }),
     ).rejects.toMatchObject({
@@ -169,7 +169,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     })
   })
 
-  it('passes on what is wrong with the file, as a 400 with every problem', async () => {
+  it('reports an invalid file as a 400 with all problems', async () => {
     const refused = deploy({ name: 'shop', compose: '{' }, undefined, () => {
       throw new AppError('compose.invalid', 'The file ends too early.', { details: { problems: [{}] } })
     })
@@ -186,7 +186,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     ['files', { name: 'shop', compose, files: { 'docker-compose.yml': 'again' } }],
     ['env', { name: 'shop', compose, env: 'TAG=2' }],
     ['dryrun', { name: 'shop', compose, dryrun: true }],
-  ])('refuses a body whose %s is not right', async (field, body) => {
+  ])('rejects a body with an invalid %s', async (field, body) => {
     await expect(deploy(body)).rejects.toMatchObject({ code: 'input.invalid', field })
   })
 })
@@ -195,7 +195,7 @@ describe('DELETE /api/swarm/stacks/NAME', () => {
   const remove = (ended: Partial<Operation>, body = {}) =>
     ask('DELETE', '/api/swarm/stacks/:stack', body, ended)
 
-  it('answers when it is gone', async () => {
+  it('responds when the stack has been removed', async () => {
     const { answer, calls } = await remove(
       { state: 'converged' },
       { volumes: [{ node: 'n1', name: 'shop_data' }] },
@@ -206,7 +206,7 @@ describe('DELETE /api/swarm/stacks/NAME', () => {
     })
   })
 
-  it('says what kept it from going', async () => {
+  it('reports why the removal failed', async () => {
     const error = new AppError('engine.invalid', 'network shop_front is in use.').toData()
     await expect(remove({ state: 'failed', error })).rejects.toMatchObject({ message: error.message })
     await expect(remove({ state: 'stopped', detail: 'Stopped' })).rejects.toMatchObject({

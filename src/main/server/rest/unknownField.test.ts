@@ -1,4 +1,3 @@
-// What a script is told of a field that it calls otherwise than Swarmdeck does.
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { action } from '../../../shared/actions/index.ts'
@@ -14,20 +13,20 @@ it.each([
   [
     { kind: 'service.scale', service: 'web', replicas: 2, colour: 'blue' },
     'colour',
-    'There are service, replicas, from, stackFile, acceptDataLoss.',
+    'The valid fields are service, replicas, from, stackFile, acceptDataLoss.',
   ],
-])('%j is refused with what there is instead', (given, field, hint) => {
+])('rejects %j and suggests valid fields', (given, field, hint) => {
   expect(() => refuseUnknown(action, given)).toThrow(
     expect.objectContaining({ code: 'input.invalid', field, hint }),
   )
 })
 
-it('what is known passes, at every depth, as does what is null or may have any name', () => {
+it('accepts known fields at any depth, null values and free-form keys', () => {
   const jump = [{ host: 'b', user: 'me', auth: { kind: 'agent' } }]
   const endpoint = { kind: 'ssh', host: 'a', user: 'me', hostKey: null, jump }
   expect(() => refuseUnknown(connectionDraft, { name: 'prod', endpoint, id: null })).not.toThrow()
   expect(() => refuseUnknown(action, { ...network, labels: { any: 'name' } })).not.toThrow()
   expect(() => refuseUnknown(z.looseObject({}), { any: 1 })).not.toThrow()
   const deep = { ...endpoint, jump: [{ ...jump[0], Port: 22 }] }
-  expect(() => refuseUnknown(connectionDraft, { name: 'prod', endpoint: deep })).toThrow('no field Port')
+  expect(() => refuseUnknown(connectionDraft, { name: 'prod', endpoint: deep })).toThrow('Unknown field Port')
 })

@@ -1,9 +1,9 @@
-// A field that nothing knows would be left out without a word, and the answer would say that all was done as asked.
+// Rejects unknown fields. Otherwise they would be dropped silently and the request would appear to succeed.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { nearest } from '../../core/compose/validate/suggest.ts'
 
-/** What docker calls them, in small letters alone, and what they are called here. */
+/** Maps Docker's field names (lowercase letters only) to Swarmdeck's. */
 const otherNames: Readonly<Record<string, string>> = {
   driveropts: 'options',
   opts: 'options',
@@ -12,7 +12,7 @@ const otherNames: Readonly<Record<string, string>> = {
   environment: 'env',
 }
 
-/** Throws `input.invalid` at the first field of `value`, however deep, that `schema` does not know. What is null is not given. */
+/** Throws `input.invalid` at the first field, at any depth, that is not in `schema`. Null counts as omitted. */
 export function refuseUnknown(
   schema: z.core.$ZodType,
   value: unknown,
@@ -23,7 +23,7 @@ export function refuseUnknown(
   } else if (schema instanceof z.ZodPipe) {
     refuseUnknown(schema.in, value, path)
   } else if (schema instanceof z.ZodUnion) {
-    // Where none fits, that is what is wrong with it.
+    // If no option matches, normal validation reports the error.
     const fitting = schema.options.find((option) => z.safeParse(option, value).success)
     if (fitting !== undefined) refuseUnknown(fitting, value, path)
   } else if (schema instanceof z.ZodArray && Array.isArray(value)) {
@@ -44,11 +44,11 @@ export function refuseUnknown(
 function unknown(path: readonly (string | number)[], name: string, known: readonly string[]): AppError {
   const other = otherNames[name.toLowerCase().replaceAll(/[^a-z]/g, '')]
   const here = other !== undefined && known.includes(other) ? other : nearest(name, known)
-  return new AppError('input.invalid', `There is no field ${name} here.`, {
+  return new AppError('input.invalid', `Unknown field ${name}.`, {
     field: path.join('.'),
     hint:
       here === null
-        ? `There are ${known.filter((each) => each !== 'kind').join(', ')}.`
+        ? `The valid fields are ${known.filter((each) => each !== 'kind').join(', ')}.`
         : `Did you mean ${here}?`,
   })
 }

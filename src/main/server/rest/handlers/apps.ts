@@ -52,7 +52,7 @@ const deployBody = z.object({
   published_port: fields.publishedPort,
   replicas: z.number().int().optional(),
   env: z.record(z.string(), z.string()).optional(),
-  /** Names of secrets of the swarm. */
+  /** Names of swarm secrets. */
   secrets: z.array(z.string()).optional(),
   /** Runs once with each new version's image before it takes over. */
   before: z.string().optional(),
@@ -61,12 +61,12 @@ const deployBody = z.object({
   /** Whether new versions start as a canary. */
   blue_green: z.boolean().optional(),
   ...runtimeFields,
-  /** Commits the Dockerfile on the branch first. */
+  /** Commits the Dockerfile to the branch first. */
   save_dockerfile: z.boolean().optional(),
   /** Builds this commit instead of the newest; a `POST /api/apps/:app/deploy` keeps the branch. */
   commit: z
     .string()
-    .regex(/^[0-9a-f]{7,40}$/, 'A commit is 7 to 40 hexadecimal digits.')
+    .regex(/^[0-9a-f]{7,40}$/, 'A commit hash must have 7 to 40 hexadecimal digits.')
     .optional(),
   /** Timeout in seconds. If omitted, the response is sent after 300 s at the latest. */
   wait: z.number().min(0).max(3600).optional(),
@@ -108,7 +108,7 @@ export async function findApp(request: RestRequest, name = request.param('app'))
   const connectionId = await resolveConnection(request)
   const apps = await request.client.apps.list({ connectionId }, { signal: request.signal })
   const found = apps.find((each) => each.name === name)
-  if (found === undefined) throw new AppError('engine.notFound', `There is no app ${name}.`)
+  if (found === undefined) throw new AppError('engine.notFound', `There is no app named ${name}.`)
   return found
 }
 
@@ -171,7 +171,7 @@ export const redeploy: Handler = {
   status: 201,
   async run(request) {
     const { name, source, type, port, dockerfile } = await findApp(request)
-    // Auto-deploy must know which newest commit is not wanted.
+    // Record the branch's latest commit first, so that auto-deploy does not replace the chosen commit with it.
     if (request.body['commit'] !== undefined) {
       const connectionId = await resolveConnection(request)
       await request.client.apps.lookUp({ connectionId, app: name }, { signal: request.signal })
@@ -248,7 +248,9 @@ export const runVersion = (kind: 'app.switch' | 'app.beside'): Handler => ({
     const { name, versions } = await findApp(request)
     const version = versions.find((each) => each.commit.startsWith(commit.slice(0, 12)))
     if (version === undefined)
-      throw new AppError('input.invalid', `${name} has no version of commit ${commit}.`, { field: 'commit' })
+      throw new AppError('input.invalid', `${name} has no version built from commit ${commit}.`, {
+        field: 'commit',
+      })
     const input = { kind, app: name, image: version.image, ...consent }
     return data(await runAction(request, input, LONG_WAIT_SECONDS))
   },

@@ -19,7 +19,7 @@ const trigger = z
     /** The id or name of an alert rule. */
     alert: z.string(),
     commits: z.literal(true),
-    /** `service` stands for the rule's one action. */
+    /** `service` is shorthand for a single scale action on that service. */
     load: z
       .object({
         service: z.string().min(1),
@@ -42,7 +42,7 @@ const fields = trigger.extend({
 const draft = fields.extend({ name: z.string() })
 const change = fields.refine((given) => Object.keys(given).length > 0, {
   path: ['on'],
-  message: 'Give at least one field to change.',
+  message: 'Specify at least one field to change.',
 })
 
 export const add: Handler = {
@@ -54,12 +54,12 @@ export const add: Handler = {
     const { name, on = true, overlap = 'skip' } = body
     const connectionId = await resolveConnection(request)
     const when = await readTrigger(request, body)
-    if (when === undefined) throw invalid('schedule', 'Give one of schedule, alert, commits and load.')
+    if (when === undefined) throw invalid('schedule', 'Specify a trigger: schedule, alert, commits or load.')
     const actions = readActions(body, when)
     if (actions === undefined)
       throw when.kind === 'load'
-        ? invalid('load.service', 'Give the service to scale.')
-        : invalid('actions', 'Give at least one action.')
+        ? invalid('load.service', 'Specify the service to scale.')
+        : invalid('actions', 'Specify at least one action.')
     const rule = { connectionId, name, on, when, actions, overlap }
     return data(await request.client.automation.add(rule).catch(rethrowAtRestField))
   },
@@ -145,9 +145,9 @@ async function readTrigger(
   current?: AutomationRule['when'],
 ): Promise<AutomationRule['when'] | undefined> {
   const [first, second] = (['schedule', 'alert', 'commits', 'load'] as const).filter((key) => key in body)
-  // A new rule has always accepted several of the first three: `alert` wins, then `commits`.
+  // For compatibility, a new rule may combine the first three triggers. `alert` wins, then `commits`.
   if (second !== undefined && (current !== undefined || 'load' in body))
-    throw invalid(second, `Give either ${first} or ${second}, not both.`)
+    throw invalid(second, `Specify either ${first} or ${second}, not both.`)
   if (body.alert !== undefined) return { kind: 'alert', rule: body.alert }
   if (body.commits !== undefined) return { kind: 'commit' }
   if (body.load !== undefined) {
@@ -172,7 +172,7 @@ async function changeTrigger(request: RestRequest, body: Trigger): Promise<Autom
   const when = await readTrigger(request, body, (await getRule(request)).when)
   const setting = (['timeZone', 'catchUp'] as const).find((key) => key in body)
   if (when === undefined || (when.kind !== 'schedule' && setting !== undefined))
-    throw invalid(setting ?? 'schedule', `Only a rule with a schedule has ${setting}.`)
+    throw invalid(setting ?? 'schedule', `${setting} applies only to rules with a schedule.`)
   return when
 }
 
@@ -181,6 +181,6 @@ function readActions(
   when: AutomationRule['when'] | undefined,
 ): Action[] | undefined {
   if (load?.service === undefined || when?.kind !== 'load') return actions
-  if (actions !== undefined) throw invalid('actions', 'Give either load.service or actions, not both.')
+  if (actions !== undefined) throw invalid('actions', 'Specify either load.service or actions, not both.')
   return [{ kind: 'service.scale', service: load.service, replicas: when.min }]
 }

@@ -24,8 +24,8 @@ export const init: Handler = {
       return data({ ...operation, unlockKey: key })
     } catch (cause) {
       const { code, message } = asAppError(cause, 'the unlock key')
-      throw new AppError(code, `The swarm is made, but its unlock key could not be read. ${message}`, {
-        hint: 'Run docker swarm unlock-key on that manager, before its engine is started again.',
+      throw new AppError(code, `The swarm was created, but its unlock key could not be read. ${message}`, {
+        hint: 'Run docker swarm unlock-key on that manager before Docker restarts.',
         details: { operation: operation.id },
         cause,
       })

@@ -15,7 +15,7 @@ const pruneBody = z.object({
   nodes: z.array(z.string()).min(1).optional(),
   /** False removes only untagged images. True also removes images unused for an hour; a duration sets another age. */
   unused: z.union([z.boolean(), z.string()]).default(false),
-  /** Also images that no task was ever seen to use, or that are in no registry. */
+  /** Also removes images that no known task has used, or that are not in a registry. */
   unknown: z.boolean().default(false),
   dryRun: z.boolean().default(false),
 })
@@ -77,7 +77,7 @@ function parseHours(text: string): number {
   const days = /^(\d+)d$/.exec(text)?.[1]
   const nanoseconds = days === undefined ? parseDuration(text) : Number(days) * 86_400e9
   if (nanoseconds !== null) return nanoseconds / 3600e9
-  throw new AppError('input.invalid', 'unused is true, false, or a time such as 24h or 7d.', {
+  throw new AppError('input.invalid', 'unused must be true, false or a duration such as 24h or 7d.', {
     field: 'unused',
   })
 }

@@ -20,14 +20,14 @@ const address = z
   })
 const body = z.object({
   /** Such as `root@10.0.0.4`. The user and port default to those of the connection. */
-  machines: z.array(address).min(1, 'Name a machine.').max(200),
+  machines: z.array(address).min(1, 'Specify at least one server.').max(200),
   role: z.enum(['worker', 'manager']).default('worker'),
   /** Runs the repairs that `dryRun` lists, such as installing Docker. */
   repair: z.boolean().default(false),
   dryRun: z.boolean().default(false),
 })
 
-/** Resolves when every machine has been checked. */
+/** Resolves when every server has been checked. */
 async function checkMachines({ client, signal }: RestRequest, id: string): Promise<Setup> {
   await client.setup.check({ id }, { signal })
   return waitUntil({

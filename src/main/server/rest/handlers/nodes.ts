@@ -32,7 +32,7 @@ export const remove: Handler = {
     try {
       return data(await runAction(request, input, LONG_WAIT_SECONDS))
     } catch (error) {
-      // It is still a success if someone else removed the node first.
+      // The request still succeeds if someone else removed the node first.
       if (error instanceof OperationError && (await isGone(request, error.operation))) return data(error.data)
       throw error
     }

@@ -90,12 +90,12 @@ export const getConfig: Handler = {
 function readValue({ text, base64, generate }: Json): unknown {
   const given = [text, base64, generate].filter((each) => each !== undefined)
   if (given.length > 1) {
-    throw new AppError('input.invalid', 'Give one of text, base64 and generate.', { field: 'text' })
+    throw new AppError('input.invalid', 'Specify only one of text, base64 or generate.', { field: 'text' })
   }
   if (text !== undefined) return { from: 'text', text }
   if (base64 !== undefined) return { from: 'base64', text: base64 }
   if (generate === undefined) {
-    throw new AppError('input.invalid', 'Give what it is to hold: text, base64 or generate.', {
+    throw new AppError('input.invalid', 'The value is missing. Specify text, base64 or generate.', {
       field: 'text',
     })
   }
@@ -106,7 +106,7 @@ function readValue({ text, base64, generate }: Json): unknown {
 /** An existing version already has a value. */
 function readVersion({ version, text, base64, generate }: Json): unknown {
   if ([text, base64, generate].every((each) => each === undefined)) return version
-  throw new AppError('input.invalid', 'Give a version that is there, or a new value, not both.', {
+  throw new AppError('input.invalid', 'Specify either an existing version or a new value, not both.', {
     field: 'version',
   })
 }
@@ -117,7 +117,11 @@ function hasDriver(kind: ObjectKind, { driver, text, base64, generate }: Json): 
   if (kind === 'config')
     throw new AppError('input.invalid', 'Only secrets have a driver.', { field: 'driver' })
   if ([text, base64, generate].every((each) => each === undefined)) return true
-  throw new AppError('input.invalid', 'The driver knows the value: give either of them.', { field: 'driver' })
+  throw new AppError(
+    'input.invalid',
+    'The driver supplies the value. Specify either a driver or a value, not both.',
+    { field: 'driver' },
+  )
 }
 
 /** Reports an invalid value at the field that the request used. */

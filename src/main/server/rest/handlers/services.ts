@@ -59,7 +59,7 @@ export const logs: Handler = {
 function parseTail(text: string): 'all' | number {
   if (text === 'all') return text
   if (/^-?\d+$/.test(text)) return Number(text)
-  throw new AppError('input.invalid', 'Enter a whole number, or all.', { field: 'tail' })
+  throw new AppError('input.invalid', 'Enter a whole number or "all".', { field: 'tail' })
 }
 
 /** Notes from Swarmdeck become lines that start with #. */

@@ -19,7 +19,7 @@ const variable = z.union([z.string(), z.number(), z.boolean(), z.null()])
 const variables = z
   .union(
     [z.record(z.string(), variable), z.array(z.string().regex(/^[^=]+=/s))],
-    'Give variables as {"NAME": "value"} or ["NAME=value"].',
+    'Specify variables as {"NAME": "value"} or ["NAME=value"].',
   )
   .transform((given) =>
     Object.fromEntries(
@@ -28,15 +28,18 @@ const variables = z
         : Object.entries(given).flatMap(([name, value]) => (value === null ? [] : [[name, String(value)]])),
     ),
   )
-/** A stack file as text, or as the JSON that a tool made of it, which is YAML as well. */
+/** A stack file as text or as a JSON object. JSON is valid YAML. */
 const composeText = z.union([
   z.string(),
   z.record(z.string(), z.unknown()).transform((file) => JSON.stringify(file)),
 ])
 const deployBody = z.object({
   name: stackName,
-  /** The stack file's text; several are merged in their order. */
-  compose: z.union([composeText, z.array(composeText).min(1).max(20)], 'Give the stack file’s text.'),
+  /** The stack file's text. Multiple files are merged in order. */
+  compose: z.union(
+    [composeText, z.array(composeText).min(1).max(20)],
+    'Specify the content of the stack file.',
+  ),
   env: variables.default({}),
   /** Referenced files: a map from path to text, or a list of {path, text, encoding}. */
   files: z.union([z.record(z.string(), z.string()), z.array(stackFile)]).default({}),
@@ -46,7 +49,7 @@ const deployBody = z.object({
   folder: z
     .string()
     .max(4096)
-    .refine((path) => isAbsoluteLocalPath(path), 'Give the whole path of the folder.')
+    .refine((path) => isAbsoluteLocalPath(path), 'The folder must be an absolute path.')
     .optional(),
   prune: z.boolean().default(false),
   resolveImage: resolveImage.default('always'),
@@ -93,9 +96,13 @@ function toStackSource({ compose, env, files, profiles, folder }: z.output<typeo
     : Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' as const }))
   const twice = beside.find(({ path }) => paths.includes(path))
   if (twice !== undefined) {
-    throw new AppError('input.invalid', `${twice.path} is the stack file itself; give it as compose.`, {
-      field: 'files',
-    })
+    throw new AppError(
+      'input.invalid',
+      `${twice.path} is reserved for the stack file. Send its content in the compose field.`,
+      {
+        field: 'files',
+      },
+    )
   }
   return {
     files: [

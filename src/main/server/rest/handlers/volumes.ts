@@ -36,7 +36,7 @@ const testBody = nfsShare.omit({ kind: true }).extend({
 
 const withServer = z.looseObject({ server: z.string() })
 
-/** `server` may be a whole address. Fields that are given separately take precedence over its options. */
+/** `server` may be a full share address. Fields that are given separately take precedence over its options. */
 function splitAddress(kind: 'nfs' | 'cifs', body: unknown): unknown {
   const given = withServer.safeParse(body).data
   const parsed = given === undefined ? null : parseShareAddress(given.server)
@@ -87,7 +87,7 @@ export const create: Handler = {
           ? shareOptions({ kind: 'cifs', ...cifs }, cifs.password)
           : (options ?? {})
     if ([nfs, cifs, options].filter((each) => each !== undefined).length > 1)
-      throw new AppError('input.invalid', 'Give one of nfs, cifs and options.', { field: 'options' })
+      throw new AppError('input.invalid', 'Specify only one of nfs, cifs or options.', { field: 'options' })
     const ids = await resolveNodeIds(request, nodes)
     const input = parseInput(action, { ...rest, kind: 'volume.create', options: given, nodes: ids })
     return data(await runAction(request, input, LONG_WAIT_SECONDS))
@@ -140,9 +140,8 @@ export const remove: Handler = {
     if (asked?.error) throw AppError.fromData(asked.error)
     if (on.length === 0) {
       const unread = nodes.filter(({ state }) => state === 'failed').map(({ hostname }) => hostname)
-      const but =
-        unread.length === 0 ? '' : ` (not asked, since they cannot be reached: ${unread.join(', ')})`
-      throw new AppError('engine.notFound', `No node has a volume ${name}${but}.`)
+      const but = unread.length === 0 ? '' : ` (unreachable nodes were not checked: ${unread.join(', ')})`
+      throw new AppError('engine.notFound', `No node has a volume named ${name}${but}.`)
     }
     const targets = on.map(({ nodeId }) => ({ node: nodeId, name }))
     const operation = await runAction(
