@@ -1,19 +1,19 @@
-// What the application needs from whoever hosts it. The desktop shell and the browser host each fill this in.
+// The dependencies that a host provides. The desktop shell and the browser host each implement them.
 
-/** Seals secrets so that only this OS account can open them. Where nothing does, `persistent` is false. */
+/** Encrypts secrets so that only this OS account can decrypt them. `persistent` is false if encryption is unavailable. */
 export interface SecretStore {
   readonly persistent: boolean
-  /** Why secrets are not kept, for the user; null where they are. */
+  /** Explains to the user why secrets are not saved. Null if they are. */
   readonly reason: string | null
-  /** With what it seals: each program keeps what only the other can open. Default: `keychain`. */
+  /** The source of the key. Each host preserves secrets that only the other host can decrypt. Default: `keychain`. */
   readonly sealer?: 'keychain' | 'keyFile'
   seal(secret: string): Promise<Uint8Array>
   open(sealed: Uint8Array): Promise<string>
-  /** Whether this was sealed with a key that anybody can know. Absent where none such was ever used. */
+  /** Whether the value was encrypted with a publicly known key. Omitted by stores that never used such a key. */
   isWeak?(sealed: Uint8Array): boolean
 }
 
-/** One line of the program's log: facts only, never a key, passphrase, password or token. */
+/** Writes a line to the application log. Never pass a key, passphrase, password or token. */
 export type Log = (
   level: 'debug' | 'info' | 'warn' | 'error',
   message: string,
@@ -26,30 +26,30 @@ export const SHUTDOWN_TIMEOUT_MS = 60_000
 export interface AppDeps {
   readonly host: 'desktop' | 'browser'
   readonly version: string
-  /** The only folder the app writes to (but for the user's known_hosts, on request). */
+  /** The only folder the app writes to, apart from the user's known_hosts on request. */
   readonly dataDir: string
-  /** Where ~/.ssh and ~/.docker are. */
+  /** The folder that contains .ssh and .docker. */
   readonly homeDir: string
   readonly env: Readonly<Record<string, string | undefined>>
   readonly platform: NodeJS.Platform
-  /** The OS login, for the audit log. */
+  /** The OS user name, for the audit log. */
   readonly user: string
   readonly secrets: SecretStore
-  /** Takes the place of `secrets` as soon as the keychain answers. */
+  /** Replaces `secrets` once the keychain responds. */
   readonly lateSecrets?: Promise<SecretStore>
   readonly log: Log
-  /** For webhooks and registries: through the proxy that this system is set to. Default: Node's own. */
+  /** Sends webhook and registry requests through the system proxy. Default: Node's `fetch`. */
   readonly fetch?: typeof fetch
   /** False while this computer has no network connection. Default: always online. */
   readonly isOnline?: () => boolean
-  /** Asks the user outside of the page, which could be deceived. Absent where there is nothing but the page. */
+  /** Shows a native dialog, which a compromised page cannot answer. Omitted by hosts without native dialogs. */
   readonly confirm?: (question: string, detail: string, yes: string) => Promise<boolean>
-  /** Starts the simulated swarm on a private socket. Default: in this very process. */
+  /** Starts the simulated swarm on a private socket. By default it runs in this process. */
   readonly startDemo?: (size: {
     nodes: number
     services: number
   }) => Promise<{ socketPath: string; close(): Promise<void> }>
-  /** Whether it also works while nobody looks: figures of saved clusters are recorded. Default: no. */
+  /** Whether to record metrics for saved clusters that nobody is viewing. Default: false. */
   readonly worksInBackground?: boolean
   /** The pause between background checks of mounted shares. Default: 30 seconds. */
   readonly shareCheckIntervalMs?: number

@@ -1,4 +1,3 @@
-// What the log keeps, and what it keeps out.
 import { mkdtempSync, readFileSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +8,7 @@ import { expectMode } from '../../testing/platform/platformFixture.ts'
 const folder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-log-'))
 const linesOf = (file: string): string[] => readFileSync(file, 'utf8').trimEnd().split('\n')
 
-it('writes one JSON object a line, with the cause of an error', () => {
+it('writes one JSON object per line, including the cause of an error', () => {
   const dir = folder()
   const log = openLog(dir)
   log('error', 'It failed', { error: new Error('outer', { cause: new Error('inner') }), times: 2 })
@@ -22,7 +21,7 @@ it('writes one JSON object a line, with the cause of an error', () => {
   })
 })
 
-it('blanks secrets wherever they are', () => {
+it('redacts nested secrets', () => {
   const dir = folder()
   openLog(dir)('info', 'Connecting', {
     password: 'hunter2',
@@ -36,7 +35,7 @@ it('blanks secrets wherever they are', () => {
   expect(text).toContain('10.0.0.1')
 })
 
-it('keeps one older file when it grows too large, readable by its owner only', () => {
+it('rotates the file when it grows too large and keeps it private', () => {
   const dir = folder()
   const log = openLog(dir, 500)
   for (let i = 0; i < 20; i++) log('info', `line ${i}`)

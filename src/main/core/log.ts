@@ -1,5 +1,5 @@
-// The program's log: JSON lines in the data folder, for whoever looks into a fault. No secret gets in: values under
-// telling keys are blanked, and nothing logs what a reader typed.
+// The application log: JSON lines in the data folder. Values under keys that suggest a secret are redacted, and user
+// input must never be logged.
 import { appendFileSync, mkdirSync, renameSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Log } from './deps.ts'
@@ -9,8 +9,8 @@ const secretKey = /pass(?:word|phrase|wd)|token|secret|authorization|cookie|^key
 const deepest = 5
 
 /**
- * A log that writes `<dataDir>/swarmdeck.log`, readable by this account only, and keeps one older file
- * (`swarmdeck.log.1`) when it grows over 5 MiB. A disk that is full stops the log, not the program.
+ * Writes to `<dataDir>/swarmdeck.log`, readable only by this account. At 5 MiB the file is rotated to
+ * `swarmdeck.log.1`. Write errors, such as a full disk, are ignored.
  */
 export function openLog(dataDir: string, largest = largestFile): Log {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
@@ -26,12 +26,12 @@ export function openLog(dataDir: string, largest = largestFile): Log {
       appendFileSync(file, line, { mode: 0o600 })
       size += Buffer.byteLength(line)
     } catch {
-      // Nowhere to say so.
+      // There is nowhere to report a logging failure.
     }
   }
 }
 
-/** The facts with secrets blanked, errors spelled out, and nothing that JSON cannot hold. */
+/** Redacts secrets, expands errors, and replaces values that JSON cannot represent. */
 export function redact(facts: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(facts).map(([key, value]) => [key, plain(key, value, 0)]))
 }

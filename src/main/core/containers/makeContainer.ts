@@ -1,4 +1,4 @@
-// A container for a short job on one engine, made of an image that is pulled where the engine lacks it.
+// Creates and removes short-lived helper containers.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -10,7 +10,8 @@ import { pullImage } from '../images/pullImage.ts'
 const created = z.object({ Id: z.string() })
 
 /**
- * POST /containers/create. @param about what it is for, for errors @returns its id. Errors: `image.unresolved`, those of the engine
+ * POST /containers/create, pulling the image first if necessary. `about` names the container in errors.
+ * @returns the container ID. Errors: `image.unresolved`, engine errors.
  */
 export async function makeContainer(
   engine: Engine,
@@ -35,13 +36,13 @@ export async function makeContainer(
   }
 }
 
-/** DELETE /containers/{id}, running or not, with the volumes that have no name. One that is gone already is fine. */
+/** Force-removes a container and its anonymous volumes. Succeeds if the container no longer exists. */
 export async function dropContainer(engine: Engine, id: string, signal: AbortSignal): Promise<void> {
   const request = {
     method: 'DELETE',
     path: `/containers/${id}`,
     query: { force: 'true', v: 'true' },
-    about: 'a container that was made for a short job',
+    about: 'a helper container',
   } as const
   try {
     await engineRequest(engine, request, signal)

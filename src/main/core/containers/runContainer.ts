@@ -1,4 +1,4 @@
-// A container that does a short job on one machine, and is looked at until it has ended, over a link that is cut, too.
+// Runs a helper container on one node and polls it until it exits. Survives a temporary loss of the connection.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -12,9 +12,9 @@ import type { RegistryLogins } from '../images/credentials.ts'
 import { dropContainer, makeContainer } from './makeContainer.ts'
 
 interface Job {
-  /** For errors. */
+  /** Names the job in error messages. */
   readonly about: string
-  /** As in `Copying data to data-2`. */
+  /** Progress text, such as `Copying data to data-2`. */
   readonly what: string
   readonly logins: RegistryLogins
 }
@@ -26,9 +26,9 @@ const RUN_TIMEOUT_MS = 7 * 24 * 60 * 60_000
 const inspected = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
 
 /**
- * POST /containers/create, start; removes it whatever happens. Its body should ask for a terminal, so that what it says is plain text.
- * @returns its status, and its last lines joined by `; ` where that is not 0. Errors: `image.unresolved`, those of the engine,
- * the signal's reason
+ * Creates and starts a container, and always removes it. `body` should request a TTY so that the logs are plain text.
+ * @returns the exit code and, if that is not 0, the last log lines joined by `; `.
+ * Errors: `image.unresolved`, engine errors, the signal's abort reason.
  */
 export async function* runContainer(
   host: Host,
@@ -51,7 +51,7 @@ export async function* runContainer(
         answer = await engineRequest(await host.engine(signal), request, signal)
       } catch (error) {
         signal.throwIfAborted()
-        // It goes on by itself over there.
+        // The container keeps running while the connection is down.
         if (!passes(error)) throw error
         if (awaySince === null) yield { detail: `${what}; waiting for ${host.address}` }
         awaySince ??= Date.now()
@@ -77,7 +77,7 @@ export async function* runContainer(
     try {
       await dropContainer(await host.engine(late), id, late)
     } catch {
-      // It holds its volumes then, and removing one of them names it.
+      // A leftover container keeps its volumes in use. Docker names it if someone tries to remove one of them.
     }
   }
 }
@@ -87,7 +87,7 @@ async function lastWords(host: Host, id: string, signal: AbortSignal): Promise<s
     method: 'GET',
     path: `/containers/${id}/logs`,
     query: { stdout: 'true', stderr: 'true', tail: '3' },
-    about: 'its last lines',
+    about: 'the container logs',
   } as const
   const said = await engineRequest(await host.engine(signal), request, signal).catch(() => '')
   return Buffer.isBuffer(said)

@@ -1,5 +1,4 @@
-// Git repositories, reached with this machine's git: cloned for the moment into a private folder that is always removed, or only
-// asked for their newest commit.
+// Reads Git repositories with the local git executable. Clones go into a private temporary folder that is always removed.
 import { existsSync } from 'node:fs'
 import { mkdtemp, realpath, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -15,35 +14,34 @@ import { mergeGitIndexes, readGitIndex, resolveLinks, type GitIndex } from './gi
 
 export interface GitPlace {
   readonly url: string
-  /** Branch, tag, commit (also a short one) or the ref of a pull request; empty for what the repository checks out by itself. */
+  /** A branch, tag, full or abbreviated commit, or pull request ref. Empty for the default branch. */
   readonly ref: string
-  /** A folder or file in it; empty for its root. */
+  /** A folder or file in the repository. Empty for the root. */
   readonly path: string
-  /** With its submodules, and the files that it keeps in Git LFS. */
+  /** Also fetch submodules and Git LFS files. */
   readonly whole?: boolean
 }
 
 export interface GitDeps {
   readonly env: Readonly<Record<string, string | undefined>>
-  /** The login that is kept for a Git server, as in `https://github.com`: `USER:TOKEN`; null where there is none. */
+  /** Returns the saved `USER:TOKEN` for a Git server such as `https://github.com`, or null. */
   readonly gitLogin?: (origin: string) => string | null
   /** For the API of a Git server; see `AppDeps.fetch`. */
   readonly fetch?: typeof fetch
 }
 
-/** As in `refs/pull/12/head`: `git clone` does not take it. */
+/** Matches refs such as `refs/pull/12/head`, which `git clone` does not accept. */
 const isOfPullRequest = (ref: string): boolean => /^refs\/(?:pull|merge-requests)\/\d+\/head$/.test(ref)
 
-/** A clone takes no longer; milliseconds. */
 const limitMs = 120_000
 const askMs = 30_000
 
 /**
- * Clones `place` (one commit deep, save for a short commit; a folder without Git as it is now), gives `then` its path in the
- * clone and a git that works there, and removes the clone whatever happens. Asks nobody for a password: the machine's own SSH
- * agent, keys and credential helpers apply.
- * Errors: `git.missing`, `git.failed` (also where the address is of a kind that may run programs), `input.invalid` for a
- * path that is not in it.
+ * Clones a repository, calls `callback` with the resolved path and a git runner for the clone, and always removes the
+ * clone. The clone is shallow unless the ref is an abbreviated commit. A folder that is not a repository is cloned from
+ * its current contents. Never prompts for a password: the local SSH agent, keys and credential helpers apply.
+ * Errors: `git.missing`, `git.failed` (also for URL schemes that can run programs), `input.invalid` if the path is not
+ * in the repository.
  */
 export async function withClone<T>(
   place: GitPlace,
@@ -57,7 +55,7 @@ export async function withClone<T>(
   try {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(limitMs)])
     const clone = join(folder, 'clone')
-    // What is in Git LFS is fetched later, or not at all.
+    // completeClone fetches Git LFS files later.
     const env: Run['env'] = place.whole === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
     const run = { folder, deps, limit, signal, url: given, what: 'cloned', limitMs, env } as const
     const git = (...words: string[]) => runGit(words, run)
@@ -73,7 +71,7 @@ export async function withClone<T>(
         await git('clone', '-q', '--depth', '1', '--single-branch', '--no-tags', ...branch, '--', url, clone)
       } catch (error) {
         if (limit.aborted || !/^[0-9a-f]{4,39}$/i.test(place.ref)) throw error
-        // No server looks up the beginning of a commit's name: that takes the whole history, though without its files.
+        // Servers cannot resolve an abbreviated commit, so fetch the full history without file contents.
         await git('clone', '-q', '--filter=blob:none', '--no-checkout', '--', url, clone)
         await git('-C', clone, 'checkout', '-q', place.ref, '--')
       }
@@ -99,7 +97,7 @@ export async function withClone<T>(
 const removeClone = (folder: string): Promise<void> =>
   rm(folder, { recursive: true, force: true, maxRetries: 5 })
 
-/** A folder of this machine that is no repository. */
+/** Whether `url` is a local folder that is not a repository. */
 const isPlainFolder = async (url: string): Promise<boolean> =>
   isLocalRepository(url) &&
   (await stat(url).then(
@@ -110,8 +108,8 @@ const isPlainFolder = async (url: string): Promise<boolean> =>
   !existsSync(join(url, 'HEAD'))
 
 /**
- * Makes a repository beside a plain folder, with the folder as it is now, save for what its .gitignore names. The same files
- * give the same commit. @returns its path
+ * Commits the current contents of a plain folder to a temporary repository, honoring its .gitignore. The same files
+ * always produce the same commit. @returns the repository's path
  */
 async function committed(
   folder: string,
@@ -133,8 +131,8 @@ async function committed(
 }
 
 /**
- * The newest commit of a branch, the one that a tag names, or that of the default branch; clones nothing.
- * Errors: as `withClone`; `git.failed`, too, where the repository has no such branch or tag.
+ * Resolves a branch, a tag or the default branch to a commit without cloning.
+ * Errors: see `withClone`; also `git.failed` if the branch or tag does not exist.
  */
 export async function newestCommit(
   { url: given, ref }: Pick<GitPlace, 'url' | 'ref'>,
@@ -145,7 +143,7 @@ export async function newestCommit(
   const url = checkedAddress(given)
   checkedRef(ref)
   await refusePlainFolder(url)
-  // As `git clone --branch` looks for it; an annotated tag has its commit behind `^{}`.
+  // The same order as `git clone --branch`. The `^{}` suffix resolves an annotated tag to its commit.
   const names =
     ref === '' || isOfPullRequest(ref)
       ? [ref || 'HEAD']
@@ -174,27 +172,27 @@ export async function newestCommit(
 
 async function refusePlainFolder(url: string): Promise<void> {
   if (!(await isPlainFolder(url))) return
-  throw new AppError('git.failed', `${url} is a folder without Git: it has no commits to look up.`, {
-    hint: 'Deploy it again when it has changed.',
+  throw new AppError('git.failed', `${url} is not a Git repository, so it has no commits.`, {
+    hint: 'Deploy it again after its files change.',
   })
 }
 
-/** `more.env` comes on top of what git gets anyway. @returns what it printed */
+/** Runs git and returns its stdout. `options.env` extends the default environment. */
 export type Git = (
   words: readonly string[],
   more?: Partial<Pick<Run, 'env' | 'what' | 'url' | 'fullOutput'>>,
 ) => Promise<string>
 
 interface Part {
-  /** Commits, the newest ones. */
+  /** The number of commits to fetch. */
   readonly depth: number
-  /** What stays where it is, as far as the server can leave it out. */
+  /** Objects to omit, if the server supports partial clones. */
   readonly filter: 'blob:none' | 'tree:0'
 }
 
 /**
- * Gives `then` a repository without a work tree that holds the newest commits of a branch or tag, and removes it whatever
- * happens. Errors: as `withClone`.
+ * Calls `callback` with a temporary bare repository that holds the latest commits of a branch or tag.
+ * Errors: see `withClone`.
  */
 export async function withHistory<T>(
   { url: given, ref }: Pick<GitPlace, 'url' | 'ref'>,
@@ -225,7 +223,7 @@ export async function withHistory<T>(
   }
 }
 
-/** The newest commits of a branch or tag, newest first. Errors: as `withClone`. */
+/** Sorted newest first. Errors: see `withClone`. */
 export const newestCommits = (
   place: Pick<GitPlace, 'url' | 'ref'>,
   deps: GitDeps,
@@ -248,7 +246,7 @@ const loggedBy = (printed: string): RepositoryCommit[] =>
 
 /**
  * The commits after `commit` that change any of `files` (paths from the root), newest first. Empty if `commit` is not in the
- * branch's recent history, as after a forced push. Errors: as `newestCommit`.
+ * branch's recent history, as after a force push. Errors: see `getLatestCommit`.
  */
 export const commitsSince = (
   commit: string,
@@ -263,7 +261,7 @@ export const commitsSince = (
     return loggedBy(await git(['--literal-pathspecs', 'log', logFormat, `${commit}..HEAD`, '--', ...files]))
   })
 
-/** The branches and tags of a repository, by name; none of a folder without Git. Errors: as `newestCommit`. */
+/** Lists branch and tag names. A folder that is not a repository has none. Errors: see `getLatestCommit`. */
 export async function refsOf(given: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryRefs> {
   const url = checkedAddress(given)
   if (await isPlainFolder(url)) return { head: '', branches: [], tags: [] }
@@ -284,13 +282,13 @@ export async function refsOf(given: string, deps: GitDeps, signal: AbortSignal):
 }
 
 export interface Branches {
-  /** The default branch; empty where there is none. */
+  /** The default branch, or empty if there is none. */
   readonly head: string
-  /** The newest commit of each, by its name. */
+  /** The latest commit, by branch name. */
   readonly commits: ReadonlyMap<string, string>
 }
 
-/** @param only asks for this one: a list of thousands is cut short. Errors: as `newestCommit`. */
+/** @param only queries a single branch, because a list of thousands is truncated. Errors: see `getLatestCommit`. */
 export async function branchesOf(
   given: string,
   deps: GitDeps,
@@ -311,7 +309,6 @@ export async function branchesOf(
   }
 }
 
-/** A git that works in a folder of this machine. */
 export const gitIn =
   (folder: string, deps: GitDeps, signal: AbortSignal): Git =>
   (words, more) => {
@@ -319,7 +316,6 @@ export const gitIn =
     return runGit(words, { folder, deps, limit, signal, url: folder, what: 'read', limitMs: askMs, ...more })
   }
 
-/** The commit that a clone has checked out. */
 export async function commitIn(root: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryCommit> {
   const printed = await gitIn(root, deps, signal)(['log', '-1', '--format=%H%n%s%n%an%n%cI'])
   const [commit = '', subject = '', by = '', at = ''] = printed.split('\n')
@@ -328,7 +324,7 @@ export async function commitIn(root: string, deps: GitDeps, signal: AbortSignal)
 
 function checkedRef(ref: string): void {
   if (ref === '' || /^[A-Za-z0-9_][A-Za-z0-9_./+@-]*$/.test(ref)) return
-  throw new AppError('git.failed', `${ref} cannot be the name of a branch, a tag or a commit.`, {
+  throw new AppError('git.failed', `${ref} is not a valid branch, tag or commit name.`, {
     field: 'ref',
   })
 }
@@ -339,7 +335,7 @@ interface Run {
   readonly limit: AbortSignal
   readonly signal: AbortSignal
   readonly url: string
-  /** What is done with the repository, for errors. */
+  /** Completes "could not be …" in error messages. */
   readonly what: 'cloned' | 'read' | 'written to'
   readonly limitMs: number
   readonly env?: Readonly<Record<string, string>>
@@ -347,7 +343,7 @@ interface Run {
   readonly fullOutput?: true
 }
 
-/** By the environment, where no other user can read it; git sends it to this server only. */
+/** Passes credentials in the environment, which other users cannot read. Git sends them only to this server. */
 function loginIn(url: string, { env, gitLogin }: GitDeps): Record<string, string> {
   const server = gitServerOf(url)
   const login = server === null ? null : (gitLogin?.(server) ?? null)
@@ -360,7 +356,7 @@ function loginIn(url: string, { env, gitLogin }: GitDeps): Record<string, string
   }
 }
 
-/** The ssh that git would choose by itself, told not to ask: nobody sits there. */
+/** The ssh command that git would use by default, in batch mode because nobody can answer a prompt. */
 async function sshCommand(env: GitDeps['env'], folder: string): Promise<string> {
   const own = env['GIT_SSH'] === undefined ? 'ssh' : shellQuote(env['GIT_SSH'])
   const command =
@@ -372,7 +368,7 @@ async function sshCommand(env: GitDeps['env'], folder: string): Promise<string> 
   return `${command} ${/plink/i.test(command) ? '-batch' : '-o BatchMode=yes'}`
 }
 
-/** Longer output is cut at the end of a line. */
+/** Longer output is truncated at a line break. */
 const mostPrinted = 100_000
 
 const GIT_OPTIONS = [
@@ -386,7 +382,7 @@ const GIT_OPTIONS = [
   'core.longpaths=true',
 ].flatMap((setting) => ['-c', setting])
 
-/** @returns what it printed */
+/** @returns stdout */
 async function runGit(
   words: readonly string[],
   { folder, deps, limit, signal, url, what, limitMs: longest, env: more, fullOutput }: Run,
@@ -400,9 +396,9 @@ async function runGit(
     GIT_ASKPASS: '',
     SSH_ASKPASS: '',
     GIT_SSH_COMMAND: await sshCommand(deps.env, folder),
-    // An https address leads to no plain one.
+    // Prevents a redirect from HTTPS to HTTP.
     GIT_ALLOW_PROTOCOL: `https:ssh:git:file${/^http:/i.test(url) ? ':http' : ''}`,
-    // What is committed here from a plain folder has these.
+    // Fixed dates make the commit for a plain folder reproducible.
     GIT_AUTHOR_DATE: '2000-01-01T00:00:00Z',
     GIT_COMMITTER_DATE: '2000-01-01T00:00:00Z',
     GIT_CONFIG_NOSYSTEM: deps.env['GIT_CONFIG_NOSYSTEM'] ?? '0',
@@ -416,22 +412,22 @@ async function runGit(
   } = await runProcess(['git', ...GIT_OPTIONS, ...words], { cwd: folder, env, signal: limit }).catch(
     (cause: unknown) => {
       throw isProgramMissing(cause)
-        ? new AppError('git.missing', 'This machine has no git that can be started.', { cause })
-        : new AppError('git.failed', 'git could not be started.', { cause })
+        ? new AppError('git.missing', 'Git was not found on this computer.', { cause })
+        : new AppError('git.failed', 'Git could not be started.', { cause })
     },
   )
   if (signal.aborted) throw new AppError('cancelled', 'Cancelled.')
   if (limit.aborted)
-    throw new AppError('git.failed', `${shown(url)} was not ${what} within ${longest / 1000} s.`, {
-      hint: 'Check the network between here and the repository.',
+    throw new AppError('git.failed', `${shown(url)} could not be ${what} within ${longest / 1000} s.`, {
+      hint: 'Check the network connection to the repository.',
     })
   const server = gitServerOf(url)
   if (code !== 0 && server !== null && /could not read Username|Authentication failed|error: 403/.test(said))
     throw new AppError(
       'git.loginNeeded',
       deps.gitLogin?.(server)
-        ? `${server} refuses the login that is kept here for it.`
-        : `${shown(url)} is private, or is not there.`,
+        ? `${server} rejected the saved credentials.`
+        : `${shown(url)} is private or does not exist.`,
       { field: 'url' },
     )
   if (code !== 0)
@@ -443,26 +439,26 @@ async function runGit(
   return isTooLong ? stdout.slice(0, stdout.lastIndexOf('\n', mostPrinted) + 1) : stdout
 }
 
-/** What helps where ssh, not git, has failed: the terminal can ask what nobody is asked here. */
+/** Suggests a fix for SSH failures. In a terminal, ssh can show the prompts that batch mode suppresses. */
 function hintFor(said: string, url: string): { hint?: string } {
   const test = `git ls-remote ${shellQuote(shown(url))}`
   const changed = /Host key for (\S+) has changed/.exec(said)?.[1]
   if (changed !== undefined)
     return {
-      hint: `Find out why the server’s key changed. If that is right, run this on the machine with Swarmdeck, then clone again: ssh-keygen -R ${shellQuote(changed)} && ${test}`,
+      hint: `Find out why the server’s key changed. If the change is expected, run this on the computer that runs Swarmdeck, then clone again: ssh-keygen -R ${shellQuote(changed)} && ${test}`,
     }
   if (said.includes('Host key verification failed'))
     return {
-      hint: `Run this once on the machine with Swarmdeck, as the same user, and compare the fingerprint before you accept it: ${test}`,
+      hint: `Run this once on the computer that runs Swarmdeck, as the same user, and compare the fingerprint before you accept it: ${test}`,
     }
   if (/Permission denied \(.*publickey/.test(said))
     return {
-      hint: `Add this machine’s public key to the repository’s server. If the key has a passphrase, load it with ssh-add. Then test it here: ${test}`,
+      hint: `Add this computer’s public key to the Git server. If the key has a passphrase, load it with ssh-add. Then test it on this computer: ${test}`,
     }
   return {}
 }
 
-/** The line that says why, without git's own preface. Where the connection broke, ssh or the server says it in the line before. */
+/** Extracts the cause from stderr. For connection failures, the cause is on the line before git's generic message. */
 function reason(said: string): string {
   const all = said
     .split('\n')
@@ -473,7 +469,7 @@ function reason(said: string): string {
   const line =
     (broken > 0 ? undefined : lines.findLast((each) => /^(fatal|error|remote|ERROR)/.test(each))) ??
     lines.at(-1) ??
-    'git says no reason'
+    'Git gave no reason'
   return line
     .replace(/^(remote:\s*)?(fatal|error):\s*/i, '')
     .replaceAll(/\/\/[^/@\s]*@/g, '//…@')

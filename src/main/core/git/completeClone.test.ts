@@ -1,4 +1,4 @@
-// Submodules and files in Git LFS, with this machine's git.
+// Uses the real git executable.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -38,7 +38,7 @@ const read = (url: string, path: string, own = env): Promise<string> =>
     readFileSync(join(at, path), 'utf8'),
   )
 
-it('submodules come in the commits that are named, and one that cannot be had is named', async () => {
+it('checks out submodules at their pinned commits and names a submodule that cannot be fetched', async () => {
   repository('icons', { 'a.svg': 'first' })
   const ui = repository('ui', { 'ui.js': 'first' })
   git(ui, 'submodule', 'add', '-q', '../icons', 'icons')
@@ -71,13 +71,13 @@ it.skipIf(!hasLfs)('a file in Git LFS is fetched', async () => {
   expect(await read(shop, 'photo.jpg')).toBe('a photo')
 })
 
-it.skipIf(isWindows)('where Git LFS is missing, the file and what helps are named', async () => {
+it.skipIf(isWindows)('names the file and suggests a fix if git-lfs is not installed', async () => {
   const shop = repository('photos', { ...attributes, 'web/photo.jpg': pointer })
   const bare = join(home, 'bin')
   mkdirSync(bare)
   symlinkSync(execFileSync('which', ['git'], { encoding: 'utf8' }).trim(), join(bare, 'git'))
   await expect(read(shop, 'web/photo.jpg', { ...env, PATH: bare })).rejects.toMatchObject({
-    message: 'web/photo.jpg must be fetched from Git LFS, and this machine has no git-lfs.',
+    message: 'web/photo.jpg must be fetched from Git LFS, but git-lfs is not installed.',
     hint: expect.stringContaining('apt install git-lfs'),
   })
 })

@@ -1,4 +1,4 @@
-// What `git clone` leaves out of a repository: submodules, in the commits that it names, and files that are kept in Git LFS.
+// Fetches the content that `git clone` omits: submodules at their pinned commits, and Git LFS files.
 import { lstat, realpath, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -9,9 +9,9 @@ import { checkedAddress, gitServerOf, isLocalRepository } from './gitAddress.ts'
 import { readGitIndex, type GitIndex } from './gitIndex.ts'
 
 /**
- * @param root of the clone, without links in its path @param url where it was cloned from
+ * @param root the real path of the clone @param url the URL it was cloned from
  * @returns the indexes of the submodules
- * Errors: `git.*` with the submodule or the file that cannot be had.
+ * Errors: `git.*`, naming the submodule or file that could not be fetched.
  */
 export async function completeClone(root: string, url: string, git: Git): Promise<GitIndex[]> {
   await fetchLargeFiles(url, git)
@@ -20,10 +20,10 @@ export async function completeClone(root: string, url: string, git: Git): Promis
     const folder = join(root, path)
     const within: Git = (words, more) => git(['-C', path, ...words], { url: address, ...more })
     try {
-      // A repository must not have this machine write or read elsewhere.
-      if ((await realpath(folder)) !== folder) throw new AppError('git.failed', `${path} is a link.`)
+      // A repository must not cause reads or writes outside its clone.
+      if ((await realpath(folder)) !== folder) throw new AppError('git.failed', `${path} is a symbolic link.`)
       if (isLocalRepository(address) && !isLocalRepository(url))
-        throw new AppError('git.failed', `${address} is a folder of this machine.`)
+        throw new AppError('git.failed', `${address} is a local folder.`)
       const checked = checkedAddress(address)
       await within(['init', '-q'])
       await within(['fetch', '-q', '--depth', '1', '--', checked, commit])
@@ -50,7 +50,7 @@ function missing(
   return new AppError(isElsewhere ? 'git.failed' : code, `The submodule ${path} is missing: ${message}`, {
     field: 'url',
     hint: isElsewhere
-      ? `Read a repository of ${server} first, and save its login there. Then read this one again.`
+      ? `Read a repository on ${server} first and save your credentials for that server. Then read this repository again.`
       : hint,
     ...(details === undefined ? {} : { details }),
   })
@@ -83,7 +83,7 @@ async function submodulesIn(root: string, url: string, git: Git): Promise<Submod
   return found.flat()
 }
 
-/** `../lib.git` lies beside the repository that names it. */
+/** A relative URL such as `../lib.git` is resolved against the URL of the parent repository. */
 function addressFrom(url: string, address: string): string {
   if (!/^\.\.?\//.test(address)) return address
   let base = toPosixPath(url, process.platform).replace(/\/+$/, '')
@@ -97,9 +97,9 @@ function addressFrom(url: string, address: string): string {
 
 const pointer = '^version https://git-lfs.github.com/spec/v1$'
 
-/** Errors: `git.failed` with the file where this machine has no git-lfs, or the server does not give it. */
+/** Errors: `git.failed`, naming the file, if git-lfs is not installed or the download fails. */
 async function fetchLargeFiles(url: string, git: Git): Promise<void> {
-  // Where nothing is found, git says nothing and fails.
+  // Without a match, `git grep` fails with no output.
   const pointers = await git(['grep', '-lIe', pointer]).catch((error: unknown) => {
     if (error instanceof AppError && error.details?.['said'] === '') return ''
     throw error
@@ -117,12 +117,12 @@ async function fetchLargeFiles(url: string, git: Git): Promise<void> {
     throw new AppError(
       'git.failed',
       isMissing
-        ? `${files} must be fetched from Git LFS, and this machine has no git-lfs.`
+        ? `${files} must be fetched from Git LFS, but git-lfs is not installed.`
         : `${files} could not be fetched from Git LFS: ${error.message}`,
       {
         hint: isMissing
-          ? 'Install it on the machine with Swarmdeck, as with apt install git-lfs or brew install git-lfs. Then read the repository again.'
-          : 'Check that the login may read Git LFS, and that the server still has the files: git lfs pull',
+          ? 'Install it on the computer that runs Swarmdeck, for example with apt install git-lfs or brew install git-lfs. Then read the repository again.'
+          : 'Check that your credentials have access to Git LFS and that the server still has the files: git lfs pull',
         ...(error.details === undefined ? {} : { details: error.details }),
       },
     )

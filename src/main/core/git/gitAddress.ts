@@ -1,9 +1,9 @@
-// Addresses of repositories, as git takes them.
+// Parses and validates Git repository URLs.
 import { unescape } from 'node:querystring'
 import { AppError } from '../../../shared/errors.ts'
 import { cleanTypedPath, isAbsoluteLocalPath, toPosixPath } from '../../../shared/text/localPath.ts'
 
-/** Null for addresses that take no user name and token. */
+/** The origin of an HTTP(S) URL. Null for other protocols and for URLs that already contain credentials. */
 export function gitServerOf(url: string): string | null {
   const parsed = /^https?:\/\//i.test(url.trim()) ? URL.parse(url.trim()) : null
   return parsed === null || parsed.username !== '' ? null : parsed.origin
@@ -12,7 +12,7 @@ export function gitServerOf(url: string): string | null {
 /** Whether the address is a folder. It may have been saved on another system. */
 export const isLocalRepository = (url: string): boolean => isAbsoluteLocalPath(cleanTypedPath(url))
 
-/** Only what git reaches by itself: https, http, ssh, git, `user@host:path`, or a repository here by its whole path. */
+/** Accepts only Git's built-in transports: https, http, ssh, git, `user@host:path`, or an absolute local path. */
 export function checkedAddress(given: string, platform = process.platform): string {
   const url = cleanTypedPath(given)
   const isKnown =
@@ -21,21 +21,21 @@ export function checkedAddress(given: string, platform = process.platform): stri
     // Except on Windows, Git would take `C:\src` for a path on the SSH host C.
     (isAbsoluteLocalPath(url, platform) && !/[\0\n]/.test(url))
   if (isKnown && !url.includes('::')) return url
-  throw new AppError('git.failed', `${shown(url)} is not an address that can be cloned from here.`, {
-    hint: 'Use an address that begins with https://, http:// or ssh://, one like git@host:team/stack.git, or a whole path of this machine.',
+  throw new AppError('git.failed', `${shown(url)} is not an address that Swarmdeck can clone.`, {
+    hint: 'Use a URL that starts with https://, http:// or ssh://, an address like git@host:team/stack.git, or an absolute path on this computer.',
     field: 'url',
   })
 }
 
-/** Without a password that may stand in the address. */
+/** Hides any credentials in the URL. */
 export const shown = (url: string): string => url.replace(/\/\/[^/@\s]*@/, '//…@')
 
 export interface RepositoryAt {
-  /** Of its server's pages and API, as in `https://github.com`; null for a folder of this machine. */
+  /** The server's web and API origin, such as `https://github.com`. Null for a local folder. */
   readonly origin: string | null
-  /** As in `shop/web`. */
+  /** For example, `shop/web`. */
   readonly path: string
-  /** `USER:TOKEN` where the address holds one. */
+  /** `USER:TOKEN`, if the URL contains credentials. */
   readonly login: string | null
 }
 

@@ -1,4 +1,4 @@
-/** As engines take it. */
+/** Docker's AuthConfig format. */
 export interface Login {
   readonly username?: string
   readonly password?: string
@@ -7,5 +7,5 @@ export interface Login {
   readonly serveraddress: string
 }
 
-/** The value of X-Registry-Auth for an image's registry, or null where this machine has no login there. */
+/** Returns the X-Registry-Auth value for an image's registry, or null if this computer has no credentials for it. */
 export type RegistryLogins = (image: string) => Promise<string | null>

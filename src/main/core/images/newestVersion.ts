@@ -1,4 +1,4 @@
-// Whether a tag looks like a version, and which newer one of the same kind there is. Pure.
+// Parses image tags as versions and finds newer tags of the same variant.
 import type { NewerTag } from '../../../shared/model/image.ts'
 
 type Step = NonNullable<NewerTag['step']>
@@ -8,7 +8,7 @@ interface Version {
   readonly numbers: readonly number[]
   /** What a change of each number means. Numbers beyond the end are patches. */
   readonly steps: readonly Step[]
-  /** What must be the same: `v`, how many numbers, and the variant apart from `alpine` and `builds`. */
+  /** Tags are comparable if this matches: the `v` prefix, the number of components, and the variant without `alpine` and `builds`. */
   readonly kind: string
   /** The Alpine release, as in `-alpine3.22`. */
   readonly alpine: readonly number[]
@@ -20,7 +20,7 @@ const ALPINE = /(?<=-alpine)\d+(?:\.\d+)*/
 const BUILD_COUNTER = /(?<=-(?:r|ls))\d+(?=-|$)/g
 const toNumbers = (text = ''): number[] => (text === '' ? [] : text.split(/[.-]/).map(Number))
 
-/** Null for `latest`, `stable`, dates in one piece, commits. @param path the repository, as in `library/postgres` */
+/** Null for `latest`, `stable`, dates such as `20240101`, and commits. @param path the repository, such as `library/postgres` */
 function versionIn(tag: string, path = ''): Version | null {
   // PostGIS tags hold the PostgreSQL version and then their own, as in `16-3.4`.
   const postgis = /(?:^|\/)postgis$/.test(path) ? /^()(\d+-\d+(?:\.\d+)+)(-.*)?$/.exec(tag) : null
@@ -36,7 +36,7 @@ function versionIn(tag: string, path = ''): Version | null {
     tag,
     numbers,
     steps: postgis === null ? (isPostgres ? ['major'] : ['major', 'minor']) : ['major', 'major', 'minor'],
-    // A year is not a later version than a small number.
+    // Keeps calendar versions such as 2024.1 from counting as upgrades of 3.1.
     kind: `${prefix} ${numbers.length} ${first >= 1000} ${fixed}`,
     alpine: toNumbers(ALPINE.exec(variant)?.[0]),
     builds: (variant.match(BUILD_COUNTER) ?? []).map(Number),
@@ -74,7 +74,7 @@ export const newestWithin = (
 ): string =>
   newerThan(tag, tags, path).find((each) => each.step === 'patch' || each.step === step)?.tag ?? tag
 
-/** Of the same kind, the newest first. */
+/** Comparable tags only, newest first. */
 function newerThan(
   tag: string,
   tags: readonly string[],

@@ -10,19 +10,19 @@ const pull = async (...lines: readonly unknown[]): Promise<void> => {
   await pullImage(fake.engine, 'web:1', async () => null, new AbortController().signal)
 }
 
-it('a pull that fails on its way has failed, though it began well', async () => {
+it('fails if the stream reports an error after the download has started', async () => {
   const why = 'write /var/lib/docker/tmp/GetImageBlob1: no space left on device'
   await expect(
     pull({ status: 'Downloading' }, { errorDetail: { message: why }, error: why }),
   ).rejects.toMatchObject({ code: 'image.unresolved', message: expect.stringContaining('no space left') })
 })
 
-it('says where to save the login that a registry wants', async () => {
+it('explains where to save missing registry credentials', async () => {
   await expect(pull({ errorDetail: { message: 'pull access denied for web' } })).rejects.toMatchObject({
-    hint: 'Save a login for docker.io in Settings ▸ Registries.',
+    hint: 'Save credentials for docker.io in Settings ▸ Registries.',
   })
 })
 
-it('one that ends well has not', async () => {
+it('succeeds if the stream reports no error', async () => {
   await pull({ status: 'Pulling from web' }, { status: 'Status: Downloaded newer image for web:1' })
 })

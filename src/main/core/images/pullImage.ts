@@ -1,4 +1,3 @@
-// Has an engine pull an image.
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -7,7 +6,7 @@ import { streamFailure } from '../docker/streamFailure.ts'
 import { parseImage } from '../docker/imageReference.ts'
 import type { RegistryLogins } from './credentials.ts'
 
-/** POST /images/create, read to its end: its errors come in the stream. Errors: `image.unresolved`, `link.lost`. */
+/** POST /images/create. Reads the whole stream, because Docker reports failures in it. Errors: `image.unresolved`, `link.lost`. */
 export async function pullImage(
   engine: Engine,
   image: string,
@@ -18,7 +17,7 @@ export async function pullImage(
   const request = {
     method: 'POST',
     path: '/images/create',
-    // Without a tag the engine would pull all there are.
+    // Without a tag, Docker pulls every tag.
     query: { fromImage: /[@:][^/]*$/.test(image) ? image : `${image}:latest` },
     registryAuth: login ?? undefined,
     about: `image ${image}`,
@@ -32,10 +31,10 @@ export async function pullImage(
     if (error instanceof AppError && error.code === 'link.lost') throw error
     const why = errorMessage(error)
     const isRefused = login === null && /unauthorized|denied|no basic auth/i.test(why)
-    throw new AppError('image.unresolved', `The image ${image} cannot be pulled there: ${why}`, {
+    throw new AppError('image.unresolved', `The image ${image} could not be pulled: ${why}`, {
       cause: error,
       ...(isRefused
-        ? { hint: `Save a login for ${parseImage(image).registry} in Settings ▸ Registries.` }
+        ? { hint: `Save credentials for ${parseImage(image).registry} in Settings ▸ Registries.` }
         : {}),
     })
   }

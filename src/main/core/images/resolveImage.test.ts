@@ -1,4 +1,3 @@
-// Looking images up with a login that is missing, wrong or expired.
 import { afterEach, expect, test } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { resolveImage } from './resolveImage.ts'
@@ -8,7 +7,6 @@ const { signal } = new AbortController()
 let fake: FakeEngine | null = null
 afterEach(() => fake?.close())
 
-/** A registry that lets in who has no login, or the right one, as told. */
 async function registry(lets: (login: string | null) => boolean) {
   fake = await fakeEngine(({ path, registryAuth }) =>
     path.startsWith('/distribution/')
@@ -20,27 +18,27 @@ async function registry(lets: (login: string | null) => boolean) {
   return fake.engine
 }
 
-test('an image that all may read is looked up without a login that expired, and no service is given that', async () => {
+test('looks up a public image anonymously and flags expired credentials', async () => {
   const engine = await registry((login) => login === null)
   expect(await resolveImage(engine, 'nginx:1', 'ZXhwaXJlZA==', signal)).toEqual({
     image: `nginx:1@${digest}`,
     platforms: null,
     isLoginRefused: true,
-    warning: 'docker.io refuses the login that is known here for it, so nginx:1 was looked up without one.',
+    warning: 'docker.io rejected the saved credentials, so nginx:1 was looked up anonymously.',
   })
 })
 
-test('a private image says whether its login is refused or there is none', async () => {
+test('distinguishes rejected credentials from missing credentials for a private image', async () => {
   const engine = await registry(() => false)
   const refused = await resolveImage(engine, 'ghcr.io/a/b:1', 'ZXhwaXJlZA==', signal)
   expect(refused).toMatchObject({ image: 'ghcr.io/a/b:1', isLoginRefused: true })
-  expect(refused.warning).toContain('ghcr.io refuses the login that is known here')
+  expect(refused.warning).toContain('ghcr.io rejected the saved credentials')
   const none = await resolveImage(engine, 'ghcr.io/a/b:1', undefined, signal)
   expect(none.isLoginRefused).toBeUndefined()
-  expect(none.warning).toMatch(/No login for ghcr\.io is known here\.$/)
+  expect(none.warning).toMatch(/No credentials are saved for ghcr\.io\.$/)
 })
 
-test('an image that its registry does not have is told from one that cannot be looked up', async () => {
+test('distinguishes a missing image from an unreachable registry', async () => {
   let answer = { status: 404, body: { message: 'manifest unknown: manifest unknown' } }
   fake = await fakeEngine(({ path }) => (path.startsWith('/distribution/') ? answer : undefined))
   const { engine } = fake

@@ -8,15 +8,15 @@ import { engineRequest } from '../docker/engineRequest.ts'
 import { familiarImage, parseImage } from '../docker/imageReference.ts'
 
 export interface ResolvedImage {
-  /** What goes into the spec: `name:tag@sha256:…`, or without the digest where it could not be had. */
+  /** The reference for the spec: `name:tag@sha256:…`, or `name:tag` if the lookup failed. */
   readonly image: string
-  /** For Placement.Platforms; null where unknown, then the present ones stay. */
+  /** For Placement.Platforms. If null, the platforms are unknown and the spec keeps its current list. */
   readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
-  /** Why the digest could not be had; the CLI warns and goes on, and so do we. */
+  /** Why the digest is unavailable. Like the Docker CLI, Swarmdeck warns and continues. */
   readonly warning: string | null
-  /** The registry refused the login that is known here: a service that is given it could pull nothing. */
+  /** The registry rejected the saved credentials. A service that received them could not pull the image. */
   readonly isLoginRefused?: boolean
-  /** That the registry has no such image for who asks, in a clause: only a node that has it already can run it. */
+  /** A clause that says the image is missing or private. Only nodes that already have the image can run it. */
   readonly missing?: string
   /** Set if the lookup failed. Unattended work must stop then. `reason` is a clause. */
   readonly failure?: { readonly kind: 'unreachable' | 'refused' | 'missing'; readonly reason: string }
@@ -30,9 +30,8 @@ const distribution = z.looseObject({
 })
 
 /**
- * GET /distribution/{name}/json. Never fails for want of a registry: answers the image as asked with a warning. Where the
- * registry refuses the login, an image that everybody may read is looked up without it: one that expired is worse than none.
- * @param registryAuth the login that is known here
+ * GET /distribution/{name}/json. If the registry is unavailable, returns the image unchanged with a warning. If it
+ * rejects the credentials, retries anonymously so that expired credentials do not block a public image.
  */
 export async function resolveImage(
   engine: Engine,
@@ -50,18 +49,18 @@ export async function resolveImage(
     if (isRefused && registryAuth !== undefined) {
       const open = await lookUp(engine, image, undefined, signal).catch(() => null)
       signal.throwIfAborted()
-      const because = `${registry} refuses the login that is known here for it`
+      const because = `${registry} rejected the saved credentials`
       return open === null
         ? { ...unresolved(image, 'refused', `${because}: ${errorMessage(error)}`), isLoginRefused: true }
-        : { ...open, isLoginRefused: true, warning: `${because}, so ${image} was looked up without one.` }
+        : { ...open, isLoginRefused: true, warning: `${because}, so ${image} was looked up anonymously.` }
     }
     const isMissing =
       (error instanceof AppError && error.code === 'engine.notFound') || noSuchImage.test(errorMessage(error))
     if (isMissing || isRefused) {
       const missing = isMissing
         ? `${registry} has no image ${image}`
-        : `${registry} has no image ${image}, or shows it only with a login. No login for ${registry} is known here`
-      const warning = `Only nodes that have the image already can run it, and no digest is recorded: ${missing}.`
+        : `${registry} has no image ${image}, or the image is private. No credentials are saved for ${registry}`
+      const warning = `Only nodes that already have the image can run it, and no digest is recorded: ${missing}.`
       const failure = { kind: isMissing ? 'missing' : 'refused', reason: missing } as const
       return { image, platforms: null, missing, warning, failure }
     }
@@ -69,7 +68,7 @@ export async function resolveImage(
   }
 }
 
-/** What registries and the engine say to a login that is wrong or missing. */
+/** Messages that registries and Docker return for wrong or missing credentials. */
 const refusesLogin =
   /unauthorized|authentication required|access denied|\bdenied:|no basic auth|incorrect username/i
 /** `manifest unknown`, `name unknown: repository name not known to registry`, `docker.io/library/web:9: not found` */
@@ -84,7 +83,7 @@ export const unresolved = (
   image,
   failure: { kind, reason },
   platforms: null,
-  warning: `${image} could not be looked up in its registry, so no digest is recorded: each node pulls it by itself, and nodes may run different versions. ${reason}`,
+  warning: `${image} could not be looked up in its registry, so no digest is recorded. Each node pulls it independently, so nodes may run different versions. ${reason}`,
 })
 
 async function lookUp(
@@ -101,7 +100,7 @@ async function lookUp(
     ),
   )
   const platforms = (answer.Platforms ?? []).map((each) => ({
-    // Registries say `arm` where nodes say `armv7l`: left in, no node would match (swarmkit issue 2294).
+    // Registries report `arm` but nodes report `armv7l`, so no node would match (swarmkit issue 2294).
     Architecture: each.architecture?.toLowerCase() === 'arm' ? '' : (each.architecture ?? ''),
     OS: each.os ?? '',
   }))

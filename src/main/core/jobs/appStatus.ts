@@ -1,4 +1,4 @@
-// What a host needs to know for its tray icon, its badge and the question before quitting.
+// The status that a host shows in its tray icon, badge and quit confirmation.
 import { isDeepStrictEqual } from 'node:util'
 import type { Log } from '../deps.ts'
 import type { RunningWork, WorkTracker } from './runningWork.ts'

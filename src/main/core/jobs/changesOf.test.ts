@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { pollChanges, changesOf } from './changesOf.ts'
 
-test('ticks at once, once for many changes, and ends with its signal', async () => {
+test('yields immediately, coalesces changes, and stops on abort', async () => {
   const end = new AbortController()
   let change: (() => void) | undefined
   let unsubscribed = false

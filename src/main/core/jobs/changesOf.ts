@@ -1,10 +1,10 @@
-// Turns changes into streams.
+// Converts change notifications and polled values into async streams.
 import { isDeepStrictEqual } from 'node:util'
 import { pause } from '../../../shared/util/pause.ts'
 
 /**
- * Ticks once immediately and again after changes, never more often than every `quietMs` milliseconds, until `signal`
- * aborts. Changes that happen while the reader is busy are one tick.
+ * Yields immediately and then after each change, at most once per `throttleMs`, until `signal` aborts. Changes that
+ * happen while the consumer is busy are coalesced.
  */
 export async function* changesOf(
   subscribe: (listener: () => void) => () => void,

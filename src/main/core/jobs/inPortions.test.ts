@@ -1,4 +1,3 @@
-// Long work lets others have their turns; short work waits for nobody.
 import { afterEach, expect, test, vi } from 'vitest'
 import { inPortions, type Work } from './inPortions.ts'
 
@@ -7,7 +6,7 @@ afterEach(() => vi.restoreAllMocks())
 test.each([
   { stepMs: 1, order: ['work', 'work', 'work', 'other'] },
   { stepMs: 6, order: ['work', 'work', 'other', 'work'] },
-])('three steps of $stepMs ms', async ({ stepMs, order }) => {
+])('yields to the event loop only after a full slice (steps of $stepMs ms)', async ({ stepMs, order }) => {
   let now = 0
   vi.spyOn(performance, 'now').mockImplementation(() => now)
   const done: string[] = []

@@ -1,13 +1,12 @@
-// Long work on the main thread, done so that others get their turns.
+// Splits long-running work on the main thread into time slices so that the event loop stays responsive.
 import { setImmediate } from 'node:timers/promises'
 
-/** Yields wherever it may be left for a moment. */
+/** Yields at each point where the work can be paused. */
 export type Work<Result> = Generator<void, Result, void>
 
-/** Milliseconds. */
 const portionMs = 10
 
-/** Short work is done in one go. */
+/** Work that fits in one slice runs without a pause. */
 export async function inPortions<Result>(work: Work<Result>): Promise<Result> {
   for (let since = performance.now(); ;) {
     const step = work.next()

@@ -1,16 +1,16 @@
-// A wait that something may cut short: what the feed sleeps on between two turns.
+// A sleep that can be ended early. Polling loops use it between iterations.
 
 export class Pulse {
   #wake: (() => void) | null = null
   #pending = false
 
-  /** Ends the present wait, or the next one at once. */
+  /** Ends the current wait. If there is none, the next wait returns immediately. */
   beat(): void {
     this.#pending = true
     this.#wake?.()
   }
 
-  /** Resolves after so many milliseconds, at a beat, or when the signal aborts; never rejects. */
+  /** Resolves after the delay, on `wake()`, or when the signal aborts. Never rejects. */
   wait(milliseconds: number, signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {

@@ -1,4 +1,4 @@
-// Work that quitting would interrupt. Whatever must clean up after a cancel registers here, and shutdown waits for it.
+// Tracks work that quitting would interrupt. Work that must clean up when canceled registers here, and shutdown waits for it.
 import { AppError } from '../../../shared/errors.ts'
 import { changesOf } from './changesOf.ts'
 
@@ -16,7 +16,7 @@ export const shuttingDown = (): AppError =>
     details: { shutdown: true },
   })
 
-/** Tells a shutdown from a stop by the user. */
+/** Distinguishes a shutdown from a cancellation by the user. */
 export const isShutdown = ({ reason }: AbortSignal): boolean =>
   reason instanceof AppError && reason.details?.['shutdown'] === true
 

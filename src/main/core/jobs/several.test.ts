@@ -1,9 +1,8 @@
-// What becomes of the others where one of many fails.
 import { setTimeout as wait } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { each } from './several.ts'
 
-it('after an error begins no more, and ends only when all that were under way have ended', async () => {
+it('starts no more items after an error, and waits for running items before it rejects', async () => {
   const begun: number[] = []
   const ended: number[] = []
   const trying = each([1, 2, 3, 4], 2, async (item) => {

@@ -1,8 +1,6 @@
-// Many things at once, but not all of them.
-
 /**
- * Runs `verb` on every item, at most `most` at a time. After an error no more are begun; rejects with the first one once
- * all that were under way have ended, so that nothing goes on behind the caller's back.
+ * Runs `run` on every item, at most `concurrency` at a time. After an error, no more items are started. Rejects with
+ * the first error only after the running items have finished, so that no work outlives the call.
  */
 export async function each<T>(
   items: readonly T[],

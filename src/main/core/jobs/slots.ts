@@ -1,4 +1,4 @@
-// A limited number of places: whoever comes when all are taken waits for one, in order.
+// A first-in, first-out counting semaphore.
 
 export class Slots {
   #free: number
@@ -8,7 +8,7 @@ export class Slots {
     this.#free = count
   }
 
-  /** Takes a place; call the answer once to give it back. Throws the signal's reason where the caller gives up first. */
+  /** @returns a function that releases the slot. Throws the signal's reason if it aborts while waiting. */
   async take(signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted()
     if (this.#free > 0) this.#free -= 1

@@ -1,4 +1,4 @@
-// Logs of several services together, on the demo swarm.
+// Reads the combined logs of several services from the demo swarm.
 import Dockerode from 'dockerode'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../../demo/engine.ts'
@@ -26,9 +26,9 @@ const read = (target: LogQuery['target'], follow: boolean, signal: AbortSignal, 
   readLogs(async () => of, { target, follow, tail: 20, since: undefined }, signal)
 
 it.each([
-  ['open for each', undefined],
-  ['in turns where sockets are few', 4],
-])('a stack is followed without a line missing or twice, with answers %s', async (_, maxSockets) => {
+  ['one stream per service', undefined],
+  ['polling when sockets are scarce', 4],
+])('follows a stack without missing or duplicate lines, using %s', async (_, maxSockets) => {
   const stop = new AbortController()
   const limited = { ...engine, ...(maxSockets === undefined ? {} : { maxSockets }) }
   const past: LogLine[] = []
@@ -53,7 +53,7 @@ it.each([
   for (const [task, all] of told) {
     const shown = [...past, ...live].filter((line) => line.taskId === task).map((line) => line.at)
     const last = shown.at(-1) ?? ''
-    // What both have read
+    // Compare only the range that both reads cover.
     const both = all.filter((at) => at <= last)
     expect(shown.filter((at) => at >= (all[0] ?? ''))).toEqual(both)
     compared += both.length
@@ -61,7 +61,7 @@ it.each([
   expect(compared).toBeGreaterThan(20)
 })
 
-it('services chosen together are those that were named, and tasks have their names', async () => {
+it('reads only the selected services and reports their task names', async () => {
   const names = ['shop_web', 'shop_api']
   const items: LogItem[] = []
   for await (const item of read({ kind: 'services', ids: names }, false, new AbortController().signal))
@@ -72,7 +72,7 @@ it('services chosen together are those that were named, and tasks have their nam
   expect(new Set(found)).toEqual(new Set(names))
 })
 
-it('where a node has no shell, its lines are searched here, and that is said', async () => {
+it('searches locally and adds a note if a node has no shell', async () => {
   const cluster = {
     engine: () => Promise.resolve(engine),
     host: () => Promise.reject(new AppError('host.noShell', 'No shell there.')),
@@ -89,5 +89,5 @@ it('where a node has no shell, its lines are searched here, and that is said', a
   expect(lines.length).toBeGreaterThan(5)
   expect(lines.filter((line) => !line.text.includes('slow query'))).toEqual([])
   expect(lines.map((line) => line.at)).toEqual(lines.map((line) => line.at).sort())
-  expect(JSON.stringify(items)).toContain('had to cross the link')
+  expect(JSON.stringify(items)).toContain('downloaded and searched locally')
 })

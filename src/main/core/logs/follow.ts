@@ -1,6 +1,6 @@
-// What is written from now on. One answer of the engine for each service carries it, but that alone is not enough: it never
-// ends for a task that is done, goes silent for a node that was cut off, and may miss the last words of a task that lived
-// short. So the tasks are looked at beside it, and it is opened again, or a task read once more, where that shows a gap.
+// Follows live logs with one Docker log stream per service. The streams alone are unreliable: they never end for a
+// finished task, go silent after a node disconnects, and can miss the last lines of a short-lived task. The follower
+// therefore also polls the tasks, and reopens a stream or rereads a task when it detects a gap.
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -14,30 +14,31 @@ import { goneText, isReachable, nodeName, ownEngine, readScene, type LogTarget, 
 import type { SeenLines } from './seenLines.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Milliseconds. */
 const lookEvery = 2_000
 const suspectAfter = 30_000
-/** Clocks of nodes differ: what is asked for again begins this much earlier, and what was seen is dropped. */
+/** Node clocks differ, so a reopened stream starts this much earlier and duplicates are dropped. */
 const margin = 5_000
-/** An engine finds the last n lines from the end of its file at once, but a time only from the beginning: where little can
- *  have been written since, so many lines spare it reading gigabytes. */
+/**
+ * Docker finds the last n lines quickly, but scans the whole file to find a timestamp. After a short gap, this tail limit
+ * saves it from reading gigabytes.
+ */
 const recentLines = 20_000
-/** Milliseconds in which no task writes more than that. */
+/** A task is assumed to write at most RECENT_TAIL_LINES in this time. */
 const recent = 10_000
-/** A node counts as ready for so long at most after it was cut off. */
+/** The longest time that Swarm reports a disconnected node as ready. */
 const unnoticed = 60_000
-/** Milliseconds between two turns of a service, where there are too few sockets to keep an answer open for each. */
+/** If there are too few sockets for one stream per service, each service is polled at this interval instead. */
 const turnEvery = 1_000
-/** Lines of a task that a turn asks for at first: reading more costs its node time. */
+/** The number of lines per task that a poll requests first. Larger tails are slower for the node. */
 const turnLines = 1_000
 
 export type EngineOf = (signal: AbortSignal) => Promise<Engine>
 
-/** What carries the lines of one service, of the one task, or of a container on the one node. */
+/** The log stream of one service, task or container. */
 interface Carrier extends Pick<LogRequest, 'kind' | 'id' | 'writer'> {
-  /** Time of its newest line, or from which on lines are new; milliseconds. */
+  /** The time of the newest line, or the start time before any line arrives, in epoch milliseconds. */
   newest: number
-  /** When the answer last carried anything, was opened or complete; milliseconds of this machine's clock. */
+  /** When the stream was last known to be up to date, in epoch milliseconds on the local clock. */
   completeAt: number
   reopenFrom: number | null
   round: AbortController
@@ -45,7 +46,7 @@ interface Carrier extends Pick<LogRequest, 'kind' | 'id' | 'writer'> {
 
 export class LogFollower {
   readonly #engineOf: EngineOf
-  /** Of the one node that is read, where each of its containers is followed there. */
+  /** Set if the target is a node whose containers are followed directly on its engine. */
   readonly #ownOf: EngineOf | null
   readonly #target: LogTarget
   readonly #seen: SeenLines
@@ -55,21 +56,21 @@ export class LogFollower {
   readonly #tasksAtFirst: readonly Task[]
   readonly #carriers = new Map<string, Carrier>()
   readonly #working = new Set<Promise<void>>()
-  /** Names of the services by id. */
+  /** Service names by ID. */
   readonly #names = new Map<string, string>()
-  /** What was told of each task: whether it has ended. */
+  /** The last reported state by task ID: true if the task has stopped. */
   readonly #told = new Map<string, boolean>()
   /** Tasks whose output was complete when last read. */
   readonly #finished: Set<string>
-  /** Nodes out of reach, and from when on their lines are missing (milliseconds). */
+  /** For each unreachable node, the start of the gap in its logs, in epoch milliseconds. */
   readonly #away = new Map<string, number>()
   readonly #heardAt = new Map<string, number>()
-  /** For services that take turns. */
+  /** Limits concurrent requests when services are polled. */
   #slots: Slots | null = null
   #over = false
   #lastTrouble = ''
 
-  /** @param from the manager's time from which on lines are new; milliseconds */
+  /** @param from the start time, in epoch milliseconds on the manager's clock */
   constructor(
     engineOf: EngineOf,
     target: LogTarget,
@@ -92,7 +93,7 @@ export class LogFollower {
     for (const { id, name } of scene.services) this.#names.set(id, name)
   }
 
-  /** Ends when a task that is read is done or what is read is removed, or with the signal. */
+  /** Ends when the target task finishes, the target is removed, or the signal aborts. */
   async *written(signal: AbortSignal): AsyncGenerator<Written, void, undefined> {
     const stop = new AbortController()
     const inner = AbortSignal.any([signal, stop.signal])
@@ -132,7 +133,7 @@ export class LogFollower {
     this.#work(this.#carry(carrier, signal))
   }
 
-  /** Carries lines from the engine into the window, and opens the answer again whenever it ends. */
+  /** Copies lines from Docker into the reorder buffer, and reopens the stream whenever it ends. */
   async #carry(carrier: Carrier, signal: AbortSignal): Promise<void> {
     const isWanted = (): boolean => !signal.aborted && !this.#over && this.#carriers.has(carrier.id)
     let wait = 500
@@ -180,7 +181,7 @@ export class LogFollower {
   ): Promise<void> {
     const { kind, id, writer } = carrier
     const since = secondsOf(from - margin)
-    // Opened for the first time, or again within moments
+    // True on the first open and after a short gap.
     const isRecent = carrier.newest - from < recent && Date.now() - carrier.completeAt < recent
     const request = {
       kind,
@@ -214,7 +215,7 @@ export class LogFollower {
     }
   }
 
-  /** Looks at tasks and nodes again and again, and mends what the answers leave out. */
+  /** Polls tasks and nodes to fill the gaps that the streams leave. */
   async #look(signal: AbortSignal): Promise<void> {
     let checkedAt = Date.now()
     while (!signal.aborted && !this.#over) {
@@ -241,7 +242,7 @@ export class LogFollower {
     }
   }
 
-  /** A stack may get services and lose some. */
+  /** Services can be added to or removed from the target. */
   #lookAtServices(scene: Scene, mostStreams: number, signal: AbortSignal): void {
     if (this.#target.kind === 'task') return
     const there = new Set(scene.services.map((service) => service.id))
@@ -258,11 +259,11 @@ export class LogFollower {
       this.#names.set(id, name)
       if (this.#ownOf === null) this.#begin({ kind: 'service', id }, signal)
     }
-    // From now on they take turns
+    // There are now too many streams, so switch to polling.
     if (before <= mostStreams && this.#carriers.size > mostStreams) this.#stopRounds()
   }
 
-  /** The log of a container that has ended is read to its end by `#lookAtEnded`. */
+  /** `#drainStoppedTasks` reads the remaining lines of a stopped container. */
   #lookAtContainers(tasks: readonly Task[], signal: AbortSignal): void {
     const alive = tasks.filter((task) => !hasEnded(task.phase)).map((task) => logOf(task, true))
     for (const { id, round } of this.#carriers.values()) {
@@ -280,10 +281,10 @@ export class LogFollower {
       if (node.state !== 'ready' && since === undefined && involved.has(id)) {
         const newest = Math.max(...[...this.#carriers.values()].map((carrier) => carrier.newest), this.#from)
         this.#away.set(id, newest - unnoticed)
-        this.#tell(`${node.hostname} is out of reach: its lines are missing`)
+        this.#tell(`${node.hostname} is unreachable, so its logs are missing`)
       } else if (node.state === 'ready' && since !== undefined) {
         this.#away.delete(id)
-        this.#tell(`${node.hostname} is back: what it wrote meanwhile follows`)
+        this.#tell(`${node.hostname} is back. The missed lines follow`)
         for (const carrier of this.#carriers.values()) openAgain(carrier, since)
       }
     }
@@ -295,7 +296,7 @@ export class LogFollower {
     if (tasks.length > 0) this.#tell({ tasks })
   }
 
-  /** A task that is done is read once more to its end; a stream of one task ends with it. */
+  /** Reads the remaining lines of each stopped task. If that task is the target, following ends. */
   async #lookAtEnded(engine: Engine, scene: Scene, signal: AbortSignal): Promise<void> {
     for (const task of scene.tasks) {
       if (!hasEnded(task.phase) || this.#finished.has(task.id) || !isReachable(scene, task)) continue
@@ -307,7 +308,7 @@ export class LogFollower {
     if (this.#target.kind === 'task' && only !== undefined && this.#finished.has(only.id)) this.#end()
   }
 
-  /** What a task wrote after its newest line shown; null, or a note on what is missing. */
+  /** Reads the lines after the task's last delivered line. @returns a note if lines are missing */
   async #readRest(engine: Engine, task: Task, scene: Scene, signal: AbortSignal): Promise<string | null> {
     const newest = this.#seen.newestOf(task.id)
     const since = secondsOf(Date.parse(newest ?? task.createdAt) - margin)
@@ -330,9 +331,9 @@ export class LogFollower {
     }
   }
 
-  /** A task that seems to say nothing may be one whose node lost its subscription: its last line tells. */
+  /** A task also looks silent if its node lost the log subscription. Fetching its last line reveals that. */
   async #lookAtSilent(engine: Engine, scene: Scene, signal: AbortSignal): Promise<void> {
-    // An engine's own containers have no subscriptions.
+    // Container logs do not use Swarm log subscriptions.
     if (this.#ownOf !== null) return
     const now = Date.now()
     const silent = scene.tasks
@@ -377,10 +378,10 @@ export class LogFollower {
   }
 
   #trouble(error: unknown): void {
-    const text = error instanceof AppError ? error.message : 'The engine broke the log off.'
+    const text = error instanceof AppError ? error.message : 'Docker closed the log stream.'
     if (text === this.#lastTrouble) return
     this.#lastTrouble = text
-    this.#tell(`Lines may come late: ${text}`)
+    this.#tell(`Logs may be delayed: ${text}`)
   }
 
   #tell(news: Exclude<Written, readonly Line[]>): void {
@@ -389,7 +390,7 @@ export class LogFollower {
   }
 }
 
-/** How many answers may stay open: half of the sockets are left to all else. */
+/** Reserves half of the sockets for other requests. */
 const mostStreams = ({ maxSockets }: Engine): number =>
   maxSockets === undefined ? Infinity : Math.max(1, Math.floor(maxSockets / 2))
 
@@ -400,7 +401,7 @@ function openAgain(carrier: Carrier, from: number): void {
   carrier.round.abort()
 }
 
-/** What an answer holds, or null where a task has as many lines as were asked for and so may have more. */
+/** Returns null if any task reaches the tail limit, because it may have more lines. */
 async function fewLines(
   engine: Engine,
   request: LogRequest & { readonly tail: number },

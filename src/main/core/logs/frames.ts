@@ -1,14 +1,14 @@
-// The bytes of a log answer taken apart: frames with an 8-byte header (stream, 0, 0, 0, length), or, from containers with
-// a terminal, bare lines. Every answer is asked for with timestamps, so a bare one begins with a digit and a framed one
-// with 0 to 3: the first byte tells, which also holds for old tasks of a service whose terminal was switched since.
+// Splits a Docker log response into frames. Frames have an 8-byte header (stream, 0, 0, 0, length), but containers with a
+// TTY send raw lines. Logs are always requested with timestamps, so the first byte identifies the format: an ASCII digit
+// if raw, 0 to 3 if framed. This also works for old tasks of a service whose TTY setting has since changed.
 
 export interface Frame {
-  /** `system` is the engine's own word about the log. */
+  /** `system` frames are messages from Docker itself. */
   readonly source: 'stdout' | 'stderr' | 'system'
   readonly payload: Buffer
 }
 
-/** An answer's chunks as they come, in any cut; frames as they are complete. What an answer breaks off in is dropped. */
+/** Accepts chunks split at any byte and returns complete frames. A truncated final frame is dropped. */
 export class FrameReader {
   #rest: Buffer = Buffer.alloc(0)
   #bare: boolean | null = null
@@ -22,7 +22,7 @@ export class FrameReader {
     return this.#bare ? this.#lines() : this.#framed()
   }
 
-  /** What stands without a line end when the answer is over. */
+  /** Returns a final raw line that has no line break. */
   end(): Frame[] {
     const rest = this.#rest
     this.#rest = Buffer.alloc(0)

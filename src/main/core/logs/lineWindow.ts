@@ -1,33 +1,32 @@
-// Lines of a live log wait here a moment so that those of several nodes come out in time order. It holds only so many:
-// whoever puts lines in waits while it is full, and so the engine waits for a slow reader.
+// Briefly holds live log lines so that lines from several nodes come out in time order. The buffer is bounded: writers
+// wait while it is full, which applies backpressure to Docker.
 import { Pulse } from '../jobs/pulse.ts'
 import { stamp, type Line } from './lines.ts'
 
 export interface Arrived {
   readonly line: Line
   readonly stamp: string
-  /** Milliseconds of this machine's clock. */
+  /** The arrival time, in epoch milliseconds on the local clock. */
   readonly at: number
 }
 
-/** Milliseconds a line may be late behind one of another node. */
+/** How long a line waits for earlier lines from other nodes. */
 const lateness = 250
-/** Milliseconds between two takings: each looks through all that wait, and is a message to the reader. */
+/** Each take scans the whole buffer and sends a message to the client, so takes are throttled. */
 const apart = 50
 const capacity = 4_000
-/** Characters. */
 const heaviest = 16_000_000
 
 export class LineWindow {
   #lines: Arrived[] = []
   #weight = 0
   #closed = false
-  /** Of `performance.now()`, which nobody puts back. */
+  /** From `performance.now()`, which is monotonic. */
   #takenAt = 0
   readonly #filled = new Pulse()
   #waiting: (() => void)[] = []
 
-  /** Resolves once there is room. */
+  /** Waits while the buffer is full. */
   async put(line: Line, signal: AbortSignal): Promise<void> {
     while (this.#isFull && !signal.aborted) await this.#room(signal)
     this.#lines.push({ line, stamp: stamp(line.at), at: Date.now() })
@@ -39,18 +38,18 @@ export class LineWindow {
     return this.#lines.length >= capacity || this.#weight >= heaviest
   }
 
-  /** No more comes: what is left may go at once. */
+  /** Releases the remaining lines without delay. */
   close(): void {
     this.#closed = true
     this.#filled.beat()
   }
 
-  /** Ends a wait of `take`, so that its caller can look at something else. */
+  /** Makes a waiting `take` return, so that its caller can handle other events. */
   nudge(): void {
     this.#filled.beat()
   }
 
-  /** The next lines in order; empty after a nudge; null when closed and drained. */
+  /** Returns the next lines in order. The result may be empty after `wake`, and is null once closed and drained. */
   async take(signal: AbortSignal): Promise<Line[] | null> {
     const [oldest] = this.#lines
     if (oldest === undefined) {
@@ -87,7 +86,7 @@ export class LineWindow {
   }
 }
 
-/** Those that waited long enough, and those of an earlier stamp than the newest of them, in order. */
+/** A line is ready if it has waited long enough, or is older than a line that has. Ready lines are sorted. */
 export function splitRipe(lines: readonly Arrived[], before: number): { ripe: Line[]; unripe: Arrived[] } {
   let edge = ''
   for (const each of lines) if (each.at <= before && each.stamp > edge) edge = each.stamp

@@ -1,13 +1,11 @@
-// From frames to lines: `TIME DETAILS TEXT`, decoded, joined where the engine split a long one, cut at 1 MiB.
+// Parses `TIME DETAILS TEXT` frames into lines. Rejoins long lines that Docker split, and truncates them at 1 MiB.
 import type { LogLine } from '../../../shared/model/logLine.ts'
 import type { Frame } from './frames.ts'
 
-/** A line before it has its number in the stream. */
 export type Line = Omit<LogLine, 'seq'>
 
-/** Bytes of text a line may have. */
 export const longest = 1_048_576
-/** The engine splits longer lines into pieces of so many bytes. */
+/** Docker splits longer lines into pieces of this size. */
 export const pieceSize = 16_384
 
 interface Parsed extends Writer {
@@ -15,7 +13,6 @@ interface Parsed extends Writer {
   readonly text: Buffer
 }
 
-/** A line whose end has not come yet. */
 interface Unfinished {
   readonly head: Parsed
   readonly stream: Line['stream']
@@ -23,17 +20,17 @@ interface Unfinished {
   bytes: number
 }
 
-/** Whose lines they are, where these do not say it: those that a node's own engine gives of one container. */
+/** Must be supplied for container logs, whose lines do not identify their task. */
 export type Writer = Pick<Line, 'taskId' | 'serviceId' | 'nodeId'>
 
-/** Reads the frames of one answer in order. */
+/** Parses the frames of one response, in order. */
 export class LineReader {
   readonly #writer: Writer | null
-  /** By task and stream: the pieces of a long line are frames with the same time, only the last with a line end. */
+  /** Keyed by task and stream. The pieces of a long line share a timestamp, and only the last has a line break. */
   readonly #unfinished = new Map<string, Unfinished>()
-  /** By the details that stand in each of their lines. */
+  /** A cache, keyed by the raw details string. */
   readonly #writers = new Map<string, Writer>()
-  /** Pieces read so far; the engine counts these, not lines, where it is asked for the last n. */
+  /** The number of pieces read so far. Docker's `tail` counts pieces, not lines. */
   pieces = 0
 
   constructor(writer: Writer | null = null) {
@@ -58,10 +55,10 @@ export class LineReader {
     }
     const continues = line !== undefined
     line ??= { head: parsed, stream, pieces: [], bytes: 0 }
-    // What is beyond the limit is only counted
+    // Bytes beyond the limit are counted but not stored.
     if (line.bytes <= longest) line.pieces.push(parsed.text)
     line.bytes += parsed.text.length
-    // Only pieces of full size are unfinished; anything shorter is a last line without an end
+    // Only a full-size piece starts a split line. A shorter one is a final line without a line break.
     if (!ended && (continues || parsed.text.length >= pieceSize)) this.#unfinished.set(key, line)
     else {
       this.#unfinished.delete(key)
@@ -93,7 +90,7 @@ export class LineReader {
   }
 }
 
-/** `com.docker.swarm.node.id=…,com.docker.swarm.service.id=…`; null where they name no task. */
+/** Parses `com.docker.swarm.node.id=…,com.docker.swarm.service.id=…`. Returns null if there is no task ID. */
 function writerOf(details: string): Writer | null {
   const named = new Map(
     details.split(',').map((pair): [string, string] => {
@@ -110,7 +107,7 @@ function writerOf(details: string): Writer | null {
   }
 }
 
-/** Without frames (a terminal's output) the pieces of a long line follow each other, each with the same time and details. */
+/** In raw TTY output, each piece of a long line repeats the timestamp and details. This removes the repeats. */
 function joinedPieces(payload: Buffer, textFrom: number): Buffer {
   const text = payload.subarray(textFrom)
   if (text.length < pieceSize) return text
@@ -128,7 +125,7 @@ function toLine({ head, stream, pieces, bytes }: Unfinished): Line {
   const cut = bytes > longest
   const [first = Buffer.alloc(0)] = pieces
   const whole = pieces.length === 1 ? first : Buffer.concat(pieces)
-  // `stream: true` leaves out a character that the cut went through
+  // `stream: true` drops a multibyte character that was split by the truncation.
   const text = cut
     ? new TextDecoder().decode(whole.subarray(0, longest), { stream: true })
     : whole.toString('utf8')
@@ -136,9 +133,9 @@ function toLine({ head, stream, pieces, bytes }: Unfinished): Line {
   return { at, stream, taskId, serviceId, nodeId, text, cut }
 }
 
-/** Orders lines by time whatever the number of digits; as text, since a JavaScript date ends at milliseconds. */
+/** Pads a timestamp to nanoseconds so that it sorts as a string. `Date` only has millisecond precision. */
 export function stamp(at: string): string {
-  // As Docker writes it, with nine digits
+  // Fast path for Docker's format, which already has nine digits.
   if (at.length === 30) return at.slice(0, 29)
   const [, seconds = at, fraction = ''] = /^([^.Z]+)(?:\.(\d+))?Z$/.exec(at) ?? []
   return `${seconds}.${fraction.padEnd(9, '0')}`

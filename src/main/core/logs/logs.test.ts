@@ -1,4 +1,3 @@
-// Logs from bytes to lines in order: frames cut anywhere, long lines, repeats, late lines.
 import { describe, expect, it } from 'vitest'
 import { FrameReader } from './frames.ts'
 import { LineReader, longest, pieceSize, stamp, type Line } from './lines.ts'
@@ -40,7 +39,7 @@ const line = (n: number, taskId = 't1', part: Partial<Line> = {}): Line => ({
   ...part,
 })
 
-describe('the bytes of a log', () => {
+describe('log parsing', () => {
   const bytes = Buffer.concat([
     frame(1, `${at(1)} ${details('t1')} hällo\n`),
     frame(2, `${at(2)} ${details('t2')} to stderr\n`),
@@ -48,7 +47,7 @@ describe('the bytes of a log', () => {
     frame(3, 'Error grabbing logs: node n9 is not available\n'),
   ])
 
-  it.each([1, 2, 7, 9, 1000])('become the same lines in chunks of %i', (size) => {
+  it.each([1, 2, 7, 9, 1000])('produces the same lines for chunks of %i bytes', (size) => {
     expect(read(bytes, size)).toEqual([
       { at: at(1), stream: 'stdout', taskId: 't1', serviceId: 's1', nodeId: 'n1', text: 'hällo', cut: false },
       {
@@ -64,17 +63,17 @@ describe('the bytes of a log', () => {
     ])
   })
 
-  it.each([1, 5, 1000])('of a terminal come without frames (chunks of %i)', (size) => {
+  it.each([1, 5, 1000])('parses raw TTY output in chunks of %i bytes', (size) => {
     const bare = Buffer.from(`${at(1)} ${details('t1')} one €\r\n${at(2)} ${details('t1')} two\r\n`)
     expect(read(bare, size).map((each) => each.text)).toEqual(['one €', 'two'])
   })
 
-  it('give the engine’s own word apart from the lines', () => {
+  it('separates Docker system messages from log lines', () => {
     const [own] = new FrameReader().push(frame(3, 'Error grabbing logs'))
     expect(own).toMatchObject({ source: 'system' })
   })
 
-  it('that a manager could not get are explained without its protocol', () => {
+  it('strips RPC details from manager errors', () => {
     const said =
       'Error grabbing logs: rpc error: code = Unknown desc = warning: incomplete log stream. some logs could not be retrieved for the following reasons: '
     expect(plainReason(`${said}node n9 disconnected unexpectedly`)).toBe(
@@ -83,14 +82,14 @@ describe('the bytes of a log', () => {
     expect(plainReason(`${said}no such file`)).toBe('no such file')
   })
 
-  it('of one container are those of its task, also without details', () => {
+  it('attributes container logs without details to the given task', () => {
     const writer = { taskId: 't1', serviceId: 's1', nodeId: 'n1' }
     const lines = new LineReader(writer)
     const found = new FrameReader().push(frame(1, `${at(1)} a=b hällo\n`)).flatMap((each) => lines.push(each))
     expect(found).toEqual([{ ...writer, at: at(1), stream: 'stdout', text: 'a=b hällo', cut: false }])
   })
 
-  it('that are no text do not break anything', () => {
+  it('tolerates binary data and missing timestamps', () => {
     const odd = Buffer.concat([
       Buffer.from(`${at(1)} ${details('t1')} `),
       Buffer.from([0xff, 0x00, 0xfe]),
@@ -106,7 +105,7 @@ describe('a long line', () => {
   const piece = (text: string): Buffer => frame(1, head + text)
   const full = 'a'.repeat(pieceSize)
 
-  it('comes in pieces with the same time and is joined', () => {
+  it('is joined from pieces with the same timestamp', () => {
     const long = Buffer.concat([
       piece(full),
       frame(1, `${at(2)} ${details('t2')} between\n`),
@@ -119,31 +118,31 @@ describe('a long line', () => {
     ])
   })
 
-  it('of a terminal has the time before each piece, which is no part of it', () => {
+  it('drops the timestamps that TTY output repeats before each piece', () => {
     const [only, ...others] = read(Buffer.from(`${head}${full}${head}end\r\n`), 5000)
     expect(only).toMatchObject({ text: `${full}end`, cut: false })
     expect(others).toEqual([])
   })
 
-  it('of exactly one piece is whole', () => {
+  it('stays intact if it is exactly one piece long', () => {
     expect(read(Buffer.concat([piece(full), piece('\n')]), 5000)).toMatchObject([{ text: full, cut: false }])
   })
 
-  it('is cut at 1 MiB and says so, but not through a character', () => {
+  it('is truncated at 1 MiB on a character boundary and flagged', () => {
     const text = `${'a'.repeat(longest - 1)}é and more`
     const pieces = text.match(/.{1,16384}/gu)?.map((part) => piece(part)) ?? []
     const lines = read(Buffer.concat([...pieces, piece('\n')]), 100_000)
     expect(lines.map((each) => [each.cut, each.text.length])).toEqual([[true, longest - 1]])
   })
 
-  it('whose end never comes is shown at the end', () => {
+  it('is flushed at the end of the stream if it has no line break', () => {
     expect(read(piece(full), 5000)).toHaveLength(1)
     expect(read(piece('no line end'), 5000)[0]?.text).toBe('no line end')
   })
 })
 
-describe('lines that were shown', () => {
-  it('are told from new ones when a stream repeats itself, even several of the same moment', () => {
+describe('SeenLines', () => {
+  it('drops replayed lines, even if several share a timestamp', () => {
     const seen = new SeenLines(null)
     const first = [line(1), line(2), line(2)]
     expect(first.filter(seen.pass())).toHaveLength(3)
@@ -153,13 +152,13 @@ describe('lines that were shown', () => {
     expect(seen.newestOf('t2')).toBeNull()
   })
 
-  it('are told apart by task and by stream, whose times need not agree', () => {
+  it('tracks each task and stream separately', () => {
     const seen = new SeenLines(null)
     const isNew = seen.pass()
     expect([line(5), line(4, 't2'), line(3, 't1', { stream: 'stderr' })].every(isNew)).toBe(true)
   })
 
-  it('leave out what the reader did not ask for', () => {
+  it('drops lines before the requested range', () => {
     const seen = new SeenLines('2026-01-31T10:00:00.000Z')
     seen.setFloor('t1', at(10))
     const isNew = seen.pass()
@@ -167,14 +166,14 @@ describe('lines that were shown', () => {
     expect(isNew({ ...line(1, 't3'), at: '2026-01-31T09:59:59.9Z' })).toBe(false)
   })
 
-  it('are ordered whatever the number of digits', () => {
+  it('sorts timestamps of any precision', () => {
     const times = ['2026-01-31T10:00:00.5Z', '2026-01-31T10:00:00Z', '2026-01-31T10:00:00.45Z']
     expect(times.map(stamp).sort()).toEqual([times[1], times[2], times[0]].map((each) => stamp(each ?? '')))
   })
 })
 
-describe('several logs', () => {
-  it('become one in time order, each opened only when its time has come', async () => {
+describe('mergeByTime', () => {
+  it('merges logs in time order and opens each log lazily', async () => {
     const opened: string[] = []
     const source = (name: string, from: number, numbers: number[]) => ({
       from: stamp(at(from)),
@@ -212,7 +211,7 @@ describe('live lines', () => {
     expect(unripe.map((each) => each.line.at)).toEqual([at(9)])
   })
 
-  it('make their source wait while the reader is slow, and lose none', async () => {
+  it('apply backpressure to the source and are never dropped', async () => {
     const { signal } = new AbortController()
     const window = new LineWindow()
     let put = 0
@@ -255,15 +254,15 @@ describe('a log driver', () => {
     expect(why(name)).toBeNull()
   })
 
-  it('that keeps nothing is told with what to change and the command', () => {
+  it('that stores no logs is reported with a fix and a command', () => {
     const none = why('none')
     expect(none?.text).toContain('Docker keeps no logs')
-    expect(none?.text).toContain('the file of stack shop too')
+    expect(none?.text).toContain('the Compose file of stack shop too')
     expect(none?.command).toBe('docker service update --log-driver json-file shop_web')
     expect(why('gelf', {}, '19.03.15')?.text).toContain('19.03.15 on node1 keeps no copy')
   })
 
-  it('without its local copy keeps its other options, and no token is shown', () => {
+  it('with a disabled cache gets a command that preserves its other options and hides tokens', () => {
     const options = { 'cache-disabled': 'true', 'splunk-url': 'https://logs:8088', 'splunk-token': 'hush' }
     expect(why('splunk', options)?.command).toBe(
       "docker service update --log-driver splunk --log-opt splunk-url=https://logs:8088 --log-opt 'splunk-token=…' shop_web",

@@ -1,4 +1,4 @@
-// Output of services or a task: the past in time order, then, where asked for, what follows.
+// Reads the logs of services or a task: first the history in time order, then optionally the live lines.
 import type { LogQuery } from '../../../shared/contract/logs.ts'
 import type { LogItem } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -11,20 +11,20 @@ import { defaultDriver, whyUnreadable, type Unreadable } from './unreadable.ts'
 import { managerTime } from '../state/read/managerTime.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 
-/** A node that is not reached by then is read through the manager; milliseconds. The one node of a target is worth a longer wait. */
+/** A node that does not connect in time is read through the manager. A node that is the log target gets longer. */
 const ownMs = 8_000
 const othersMs = 2_000
-/** Lines at a time: more would hold up the page that takes them. */
+/** Larger batches would block the UI. */
 const portion = 500
-/** Lines of each task from which on its node is asked itself: a manager gives a few as fast. */
+/** Longer tails are read directly from each node. For short tails, the manager is just as fast. */
 const worthAsking = 5_000
 
 /**
- * Lines, notes about what is missing, and `live` once the past is complete. Pulling slowly slows the engine; nothing is
- * dropped. Ends by itself without `follow`, and for a task that is done. GET /services/ID/logs, /tasks/ID/logs.
- * @param engineOf asked again after the link was lost, so that following goes on over reconnects
- * @param engineOfNode for the log of one node, and for long ones: its own engine; where there is no way to it, the manager is asked
- * @throws AppError `engine.notFound`; `link.lost` while reading the past
+ * Yields lines, notes about gaps, and `live` once the history is complete. A slow consumer applies backpressure, so no
+ * lines are dropped. Ends without `follow`, or when the target task finishes. GET /services/ID/logs, /tasks/ID/logs.
+ * @param getEngine called again after a lost connection, so that following survives reconnects
+ * @param getNodeEngine used for node logs and long tails. If it fails, the logs are read through the manager.
+ * @throws AppError `engine.notFound`; `link.lost` while reading the history
  */
 export async function* readLogs(
   engineOf: EngineOf,
@@ -39,7 +39,7 @@ export async function* readLogs(
     } else if ('tasks' in written) {
       yield { kind: 'tasks', tasks: [...written.tasks] }
     } else {
-      // A service is read whole where that is less to ask, with what it wrote on other nodes
+      // A service's stream includes lines from other nodes.
       const node = query.target.kind === 'node' ? query.target.id : null
       const lines = node === null ? written : written.filter((line) => line.nodeId === node)
       for (let from = 0; from < lines.length; from += portion) {
@@ -86,7 +86,7 @@ export async function* readLogs(
   }
 }
 
-/** The engines of the nodes with tasks, as far as they answer soon. */
+/** Connects to the nodes that have tasks, skipping nodes that do not respond in time. */
 async function enginesOf(
   scene: Scene | null,
   engineOfNode: ((nodeId: string, signal: AbortSignal) => Promise<Engine>) | undefined,
@@ -105,7 +105,7 @@ async function enginesOf(
   return engines
 }
 
-/** Which services keep no output to read, and why. @param isEmpty nothing was read, so that defaults are worth asking for */
+/** Finds services whose log driver prevents reading. @param isEmpty no lines were read, so also check the default driver */
 async function findUnreadable(
   engine: Engine,
   scene: Scene,

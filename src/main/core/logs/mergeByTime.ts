@@ -1,18 +1,16 @@
-// Several logs, each in order, as one in order. A log is opened only when the time of its task has come, and read only as
-// far as the merge has got: memory stays small however long they are.
+// Merges sorted logs. Each log is opened only when the merge reaches its start time and is read incrementally, so memory
+// use does not grow with the length of the logs.
 import { stamp, type Line } from './lines.ts'
 
 export interface TimedSource {
-  /** No line is older than this (a stamp). */
+  /** A sort key. No line is older than this. */
   readonly from: string
   open(): AsyncIterable<readonly Line[]>
 }
 
-/** Lines and characters at a time. */
 const chunk = 500
 const heavy = 1_000_000
 
-/** Lines in order, so many at a time. */
 export async function* mergeByTime(sources: readonly TimedSource[]): AsyncGenerator<Line[], void, undefined> {
   const waiting = [...sources].sort((a, b) => (a.from < b.from ? -1 : 1))
   const open: Cursor[] = []
@@ -56,7 +54,7 @@ class Cursor {
     this.#batches = source.open()[Symbol.asyncIterator]()
   }
 
-  /** The next line of the batch at hand; false where it is used up. */
+  /** Moves to the next line in the current batch. Returns false if the batch is exhausted. */
   step(): boolean {
     const line = this.#batch[this.#at]
     if (line === undefined) return false
@@ -66,7 +64,7 @@ class Cursor {
     return true
   }
 
-  /** The next line, of a further batch if need be; null at the end. */
+  /** Moves to the next line, fetching a batch if necessary. At the end, `line` is null. */
   async advance(): Promise<void> {
     while (!this.step()) {
       const { done, value } = await this.#batches.next()

@@ -1,4 +1,4 @@
-// One log answer of the engine as lines. GET /services/ID/logs, GET /tasks/ID/logs, GET /containers/ID/logs.
+// Opens one Docker log stream: GET /services/ID/logs, /tasks/ID/logs or /containers/ID/logs.
 import type { IncomingMessage } from 'node:http'
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -11,19 +11,20 @@ import { LineReader, type Line, type Writer } from './lines.ts'
 export interface LogRequest {
   readonly kind: 'service' | 'task' | 'container'
   readonly id: string
-  /** Of a container. */
+  /** Only for container logs. */
   readonly writer?: Writer
   readonly follow: boolean
   readonly tail: number | 'all'
-  /** Seconds since 1970 with a fraction, or null. */
+  /** Unix time in fractional seconds. */
   readonly since: string | null
-  /** An answer that should be complete but says nothing for so long counts as broken; milliseconds. */
+  /** The request fails after this many milliseconds without data. Null disables the timeout. */
   readonly silence: number | null
 }
 
 /**
- * The lines in batches as they come, and at the end how many pieces they came in; pulling slowly slows the engine.
- * @throws AppError `engine.notFound`, `link.lost`, … and from the lines `timeout` after `silence`, `engine.failed` with the engine's word
+ * The generator yields batches of lines and returns the number of pieces read. A slow consumer applies backpressure.
+ * @throws AppError `engine.notFound`, `link.lost`, and others. Reading can also throw `timeout` if the stream is idle, or
+ * `engine.failed` with Docker's message.
  */
 export async function openLog(
   engine: Engine,
@@ -76,7 +77,7 @@ async function* batchesOf(
   return lines.pieces
 }
 
-/** What to ask for a task: its node's own engine knows its container, a manager the task. */
+/** A node's engine serves logs by container, and a manager serves them by task. */
 export const logOf = (task: Task, isOwn: boolean): Pick<LogRequest, 'kind' | 'id' | 'writer'> =>
   isOwn && task.containerId !== null
     ? {
@@ -90,12 +91,12 @@ function withinSilence<T>(promise: Promise<T>, { silence }: LogRequest): Promise
   if (silence === null) return promise
   return new Promise((resolve, reject) => {
     const timer = setTimeout(
-      () => reject(new AppError('timeout', `No answer within ${silence / 1000} s.`)),
+      () => reject(new AppError('timeout', `No response within ${silence / 1000} s.`)),
       silence,
     )
     promise.then(resolve, reject).finally(() => clearTimeout(timer))
   })
 }
 
-/** For `since` of a request. @param milliseconds since 1970 */
+/** Formats epoch milliseconds for the `since` parameter. */
 export const secondsOf = (milliseconds: number): string => Math.max(0, milliseconds / 1000).toFixed(3)

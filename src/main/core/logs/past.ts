@@ -1,5 +1,5 @@
-// What was written before now, in time order over all tasks. The engine itself gives a service's lines node by node, so
-// each task is read on its own and the reads are merged.
+// Reads log history in time order across tasks. Docker returns a service's lines grouped by node, so each task is read
+// separately and the results are merged.
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -10,7 +10,7 @@ import { logOf, openLog } from './openLog.ts'
 import { isReachable, nodeName, ownEngine, type Scene } from './scene.ts'
 import type { SeenLines } from './seenLines.ts'
 
-/** Lines in order, a note about what is missing, or tasks that are new or have ended. */
+/** Sorted lines, a note about a gap, or tasks that have started or stopped. */
 export type Written = readonly Line[] | string | { readonly tasks: readonly Task[] }
 
 export interface PastRequest {
@@ -18,20 +18,19 @@ export interface PastRequest {
   readonly since: string | null
 }
 
-/** Lines that may be held at once to be sorted; beyond, the tasks are read side by side as they come. */
+/** The limit for sorting in memory. Longer logs are merged as they stream in. */
 const holdable = 200_000
-/** Requests at once: a link through dial-stdio has few channels, and others need some too. */
+/** A dial-stdio connection has few channels, and other requests need some of them. */
 const sideBySide = 6
-/** A node that says nothing for so long is cut off; milliseconds. Without a tail, or with a long one, it first searches its file. */
+/** A node that sends nothing for this long counts as unreachable. Long tails get more time, because it scans the file first. */
 const silence = 10_000
 const longSilence = 60_000
 const againMs = 15_000
-/** Clocks of nodes are never further apart; milliseconds. */
 const clockSlack = 300_000
-/** The engine counts each piece of a long line as a line: with so many more, the first of the last n lines is whole. */
+/** Docker's `tail` counts each piece of a long line. Requesting this many extra keeps the first line complete. */
 const spare = longest / pieceSize
 
-/** @param seen is told of every line @throws AppError `link.lost`, `cancelled`; what one task lacks becomes a note */
+/** Records every line in `seen`. A failure of one task becomes a note. @throws AppError `link.lost`, `cancelled` */
 export async function* readPast(
   engine: Engine,
   scene: Scene,
@@ -60,7 +59,7 @@ export async function* readPast(
     const hasOlder = yield* readAndSort(engine, tasks, scene, { ...request, tail: most }, seen, signal)
     if (hasOlder) yield `Only the last ${most} lines of each task were read`
   } else {
-    yield `${tasks.length} tasks wrote at once: their lines stand in order by task, and nearly so between tasks`
+    yield `${tasks.length} tasks wrote logs concurrently. Lines are in order within each task, but only approximately across tasks`
     yield* readAsOne(engine, service.id, request, seen, signal)
   }
 }
@@ -69,7 +68,7 @@ function* outOfReach(scene: Scene): Generator<string, void, undefined> {
   const lost = new Set(
     scene.tasks.filter((task) => !isReachable(scene, task)).map((task) => nodeName(scene, task.nodeId)),
   )
-  for (const node of lost) yield `${node} is out of reach: its lines are missing`
+  for (const node of lost) yield `${node} is unreachable, so its logs are missing`
 }
 
 /** Returns whether older lines were left out. */
@@ -87,7 +86,7 @@ async function* readAndSort(
   const waiting = [...tasks]
   const worker = async (): Promise<void> => {
     for (let task = waiting.shift(); task !== undefined; task = waiting.shift()) {
-      // With tail 0 nothing is shown, but what is there must be known for what comes to be new
+      // Even with tail 0, the last existing line is needed to recognize new lines.
       const tail = Math.max(1, request.tail)
       const { lines, hasOlder } = await lastLines(engine, task, scene, { ...request, tail }, notes, signal)
       isPart ||= hasOlder
@@ -107,7 +106,7 @@ async function* readAndSort(
   return isPart
 }
 
-/** The last `tail` lines; fewer where long ones take up what the engine gives at once. */
+/** May return fewer than `tail` lines, because Docker counts each piece of a long line. */
 async function lastLines(
   engine: Engine,
   task: Task,
@@ -123,7 +122,7 @@ async function lastLines(
   let next = await batches.next()
   for (; next.done !== true; next = await batches.next()) for (const line of next.value) lines.push(line)
   if (failures.length > 0 && scene.ownOf && ownEngine(scene, task) === null) {
-    // A node that was cut off may answer again by now, long before managers have its log.
+    // A node that was disconnected can be reachable directly long before the managers can read its logs again.
     const limit = AbortSignal.any([signal, AbortSignal.timeout(againMs)])
     const own = await scene.ownOf(limit).catch(() => null)
     if (own !== null && task.nodeId !== null) {
@@ -157,7 +156,7 @@ function sourceOf(
   }
 }
 
-/** One task's lines, and in how many pieces they came; where it cannot be read to its end, a note says so. */
+/** Yields one task's lines and returns the number of pieces read. Adds a note if the read fails. */
 async function* readTask(
   engine: Engine,
   task: Task,
@@ -184,30 +183,30 @@ async function* readTask(
   }
 }
 
-/** A manager wraps the reason in its own protocol's words. */
+/** Extracts the cause from a manager's gRPC error. */
 export const plainReason = (said: string): string =>
   /disconnected unexpectedly|is not available/.test(said)
     ? 'the manager has lost its connection to that node'
     : said.replace(/^.*(?:desc = |following reasons: )/s, '')
 
-/** Null where nothing is missing: the engine forgot the task meanwhile. Throws on what ends the whole reading. */
+/** Returns null if Docker has since removed the task. Rethrows errors that must end the whole read. */
 export function noteOf(error: unknown, node: string, isOwn = false): string | null {
   if (!(error instanceof AppError)) throw error
-  // Only the link to that node broke.
-  if (isOwn && error.code === 'link.lost') return `${node} does not answer: its lines are missing`
+  // Only the connection to this node was lost.
+  if (isOwn && error.code === 'link.lost') return `${node} is not responding, so its logs are missing`
   switch (error.code) {
     case 'engine.notFound':
       return null
     case 'timeout':
-      return `${node} does not answer: its lines are missing`
+      return `${node} is not responding, so its logs are missing`
     case 'engine.failed':
-      return `Some lines of ${node} are missing: ${plainReason(error.message)}`
+      return `Some lines from ${node} are missing: ${plainReason(error.message)}`
     default:
       throw error
   }
 }
 
-/** All tasks of one service in one answer, sorted as far as a large window reaches. */
+/** Reads all tasks of a service in one request, and sorts the lines within a sliding window. */
 async function* readAsOne(
   engine: Engine,
   serviceId: string,
@@ -242,7 +241,6 @@ async function* readAsOne(
   if (held.length > 0) yield sorted()
 }
 
-/** How many of these were there at the same time at most. */
 function mostAtOnce(tasks: readonly Task[]): number {
   const edges = tasks.flatMap((task) => [
     { at: Date.parse(task.createdAt), step: 1 },

@@ -1,4 +1,4 @@
-// Who could have written a log: the services of its target, their tasks, and the nodes those are on.
+// Resolves a log target to its services, their tasks, and the nodes that run them.
 import type { LogQuery } from '../../../shared/contract/logs.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -15,7 +15,7 @@ import { listTasksOf } from '../state/read/tasksOf.ts'
 import { driverOfService, driverOfTask, type LogDriver } from './unreadable.ts'
 
 export interface LogService extends Pick<Service, 'id' | 'name' | 'mode' | 'stack'> {
-  /** Where it asks for one itself. */
+  /** Null if the service uses the default driver. */
   readonly driver: LogDriver | null
 }
 
@@ -27,19 +27,19 @@ export type LogTarget =
 
 export interface Scene {
   readonly services: readonly LogService[]
-  /** Only those that had a container: the others have no output. */
+  /** Only tasks that had a container. Other tasks have no logs. */
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, SwarmNode>
   /**
-   * Engines of nodes that are asked themselves, by the id of the node. A manager takes three times as long, and loses the logs of
-   * a node that was cut off.
+   * Direct connections by node ID. Reading through a manager takes three times as long, and fails for a node that was
+   * recently disconnected.
    */
   readonly own?: ReadonlyMap<string, Engine>
-  /** Tries to reach the engine of the one node that is read again. */
+  /** Reconnects to the node, if the log target is a node. */
   readonly ownOf?: ((signal: AbortSignal) => Promise<Engine>) | null
 }
 
-/** The engine of the task's own node, where that is asked. */
+/** Null if the task's logs are read through the manager. */
 export const ownEngine = ({ own }: Scene, { nodeId }: Task): Engine | null =>
   (nodeId === null ? null : own?.get(nodeId)) ?? null
 
@@ -54,7 +54,8 @@ export async function findTarget(
   if (target.kind === 'task') {
     const raw = await inspectTask(engine, target.id, signal)
     const task = normalizeTask(raw, unnamed)
-    if (task === null) throw new AppError('engine.notFound', `Task ${target.id} belongs to no service.`)
+    if (task === null)
+      throw new AppError('engine.notFound', `Task ${target.id} does not belong to a service.`)
     const service = logService(await inspectService(engine, task.serviceId, signal))
     return { kind: 'task', id: task.id, service: { ...service, driver: driverOfTask(raw) } }
   }
@@ -63,7 +64,7 @@ export async function findTarget(
   return { kind: 'services', ids: [...new Set(services.map((raw) => normalizeService(raw).id))] }
 }
 
-/** @throws AppError `engine.notFound` once all of the target is gone */
+/** @throws AppError `engine.notFound` if the whole target has been removed */
 export async function readScene(engine: Engine, target: LogTarget, signal: AbortSignal): Promise<Scene> {
   const nodes = new Map((await listNodes(engine, signal)).map((node) => [node.id, node]))
   if (target.kind === 'task') {
@@ -74,7 +75,7 @@ export async function readScene(engine: Engine, target: LogTarget, signal: Abort
     return { services: [target.service], tasks: task === null ? [] : [task].filter(hasOutput), nodes }
   }
   const services = await servicesOf(engine, target, signal)
-  // A node without tasks may get some
+  // An idle node is a valid target, because it may receive tasks later.
   if (target.kind === 'node' && nodes.has(target.id)) {
     const tasks =
       services.length === 0 ? new Map<string, Task[]>() : await listTasksOf(engine, services, nodes, signal)
@@ -104,7 +105,6 @@ async function servicesOf(
   return listOf(await askJson(engine, question, signal), 'the services').map(logService)
 }
 
-/** Ids of the services that have tasks on a node. */
 async function servicesOn(engine: Engine, node: string, signal: AbortSignal): Promise<string[]> {
   const question = { path: '/tasks', query: { filters: { node: [node] } }, about: 'the tasks' }
   const tasks = listOf(await askJson(engine, question, signal), 'the tasks')
@@ -123,7 +123,6 @@ const unnamed = { service: () => undefined, nodeName: () => undefined }
 
 const hasOutput = (task: Task): boolean => task.containerId !== null
 
-/** For a note or an error once nothing of it is left. */
 export function goneText(target: LogTarget): string {
   if (target.kind === 'stack') return `Stack ${target.name} has no services`
   if (target.kind === 'task') return 'The task was removed'
@@ -131,10 +130,9 @@ export function goneText(target: LogTarget): string {
   return target.ids.length === 1 ? 'The service was removed' : 'The services were removed'
 }
 
-/** What to call a node in a note. */
 export const nodeName = (scene: Scene, id: string | null): string =>
   (id === null ? '' : scene.nodes.get(id)?.hostname) || 'A node'
 
-/** Whether the task's node can be asked for its output at this moment. */
+/** Whether the task's logs can be read right now. */
 export const isReachable = (scene: Scene, task: Task): boolean =>
   ownEngine(scene, task) !== null || (task.nodeId !== null && scene.nodes.get(task.nodeId)?.state === 'ready')

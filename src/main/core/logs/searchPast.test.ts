@@ -1,4 +1,4 @@
-// A search on a node, as its shell does it, with a docker that says what containers wrote.
+// Runs the search script in a real shell with a fake docker executable.
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,4 @@
-// Looks for words in what was written before, node by node: each node's own shell reads its logs, and only lines with a hit
-// cross the link.
+// Searches log history with grep on each node, so that only matching lines are transferred.
 import type { LogSearchQuery } from '../../../shared/contract/logs.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { LogItem } from '../../../shared/model/logLine.ts'
@@ -14,11 +13,11 @@ import { noteOf } from './past.ts'
 import { findTarget, isReachable, nodeName, readScene } from './scene.ts'
 import { sinceTime } from './sinceTime.ts'
 
-/** Lines in all; whoever has so many hits needs other words. */
+/** The limit across all nodes. */
 const mostHits = 10_000
 const nodesAtOnce = 6
 const silence = 60_000
-/** The script's own status where docker answers nothing to this login. */
+/** The script's exit code if the SSH user cannot run docker. */
 const noDocker = 93
 
 export interface SearchedCluster {
@@ -54,7 +53,7 @@ export async function* searchPast(
       const [nodeId, tasks] = next
       const name = nodeName(scene, nodeId)
       if (!tasks.every((task) => isReachable(scene, task))) {
-        notes.push(`${name} is out of reach: its lines are missing`)
+        notes.push(`${name} is unreachable, so its logs are missing`)
         continue
       }
       const hits = await searchNode(cluster, nodeId, tasks, wanted, signal)
@@ -77,14 +76,16 @@ export async function* searchPast(
     yield { kind: 'lines', lines: part.map(({ line }, index) => ({ seq: from + index, ...line })) }
   }
   if (all.length >= mostHits)
-    yield note(`Only the first ${mostHits.toLocaleString('en')} lines: choose a shorter time`)
+    yield note(`Showing only the first ${mostHits.toLocaleString('en')} lines. Choose a shorter time range`)
   if (slow.length > 0)
-    yield note(`No shell for docker on ${slow.join(', ')}: all lines there had to cross the link`)
+    yield note(
+      `Could not run docker in a shell on ${slow.join(', ')}, so the logs were downloaded and searched locally`,
+    )
   const seconds = ((performance.now() - start) / 1000).toFixed(1)
   yield note(`${byNode.size} ${byNode.size === 1 ? 'node' : 'nodes'} searched in ${seconds} s`)
 }
 
-/** Null where the node's shell cannot do it. */
+/** Returns null if the search cannot run in the node's shell. */
 async function searchNode(
   { host }: SearchedCluster,
   nodeId: string,
@@ -112,12 +113,12 @@ async function searchNode(
 }
 
 /**
- * Docker writes what a container wrote to stderr to its own stderr. Each hit begins with the number of its container and the
+ * `docker logs` writes a container's stderr to its own stderr. Each match starts with the container's index and the
  * stream: `0 o 2026-01-31T10:00:00.123456789Z text`.
  */
 export function searchScript(containers: readonly string[], { holds, matchCase, since }: Wanted): string {
   const words = holds.map((each) => `-e ${shellQuote(each)}`).join(' ')
-  // A colour may begin or end in the middle of what is looked for.
+  // Color codes are stripped because they can appear in the middle of a search term.
   const grep =
     holds.length === 0
       ? 'cat'
@@ -146,7 +147,7 @@ async function* linesOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<strin
   if (begun.length > 0) yield Buffer.concat(begun).toString('utf8')
 }
 
-/** Null for what docker itself says, which has no time. */
+/** Returns null for messages from docker itself, which have no timestamp. */
 function readHit(line: string, tasks: readonly Task[]): Line | null {
   const [, number = '', stream, at = '', text = ''] = /^(\d+) ([oe]) (\d{4}-\S+Z) ?([^]*)$/.exec(line) ?? []
   const task = tasks[Number(number)]
@@ -162,7 +163,7 @@ function readHit(line: string, tasks: readonly Task[]): Line | null {
   }
 }
 
-/** Reads all lines through the manager and keeps those with a hit. A note where some are missing, else null. */
+/** Reads all lines through the manager and adds the matches to `found`. @returns a note if lines are missing */
 async function searchTask(
   engine: Engine,
   task: Task,

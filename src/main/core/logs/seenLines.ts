@@ -1,5 +1,5 @@
-// What was shown already. A log stream that is opened again repeats itself; within one task and stream the engine keeps
-// the order, so the time of the newest line shown, and how many bear it, tell what is new.
+// Deduplicates lines that a reopened log stream repeats. Docker preserves order within one task and stream, so it is
+// enough to track the newest timestamp and the number of lines that have it.
 import { stamp, type Line } from './lines.ts'
 
 interface Newest {
@@ -12,24 +12,24 @@ export class SeenLines {
   readonly #floors = new Map<string, string>()
   readonly #floor: string
 
-  /** @param since lines of any task older than this are not asked for; null for all */
+  /** @param since older lines are excluded. Null includes all lines. */
   constructor(since: string | null) {
     this.#floor = since === null ? '' : stamp(since)
   }
 
-  /** Lines of a task older than this were left out on purpose. */
+  /** Excludes the task's lines before `at`. */
   setFloor(taskId: string, at: string): void {
     this.#floors.set(taskId, stamp(at))
   }
 
-  /** The newest line shown of a task, or null; as the engine stamps it. */
+  /** The timestamp of the task's newest delivered line, in Docker's format. */
   newestOf(taskId: string): string | null {
     const stamps = ['stdout', 'stderr'].map((stream) => this.#newest.get(`${taskId}/${stream}`)?.stamp ?? '')
     const newest = stamps.sort().at(-1) ?? ''
     return newest === '' ? null : `${newest}Z`
   }
 
-  /** Whether it was left out on purpose, so that it is not missing. */
+  /** Whether the line was excluded on purpose, and so does not count as missing. */
   isOld(line: Line): boolean {
     return this.#isBefore(line.taskId, stamp(line.at))
   }
@@ -38,10 +38,10 @@ export class SeenLines {
     return at < this.#floor || at < (this.#floors.get(taskId) ?? '')
   }
 
-  /** A fresh pass over what may be a repetition. The answer tells of each line whether it is new, and notes it. */
+  /** Create one filter per response. The filter records each line and returns whether it is new. */
   pass(): (line: Line) => boolean {
     const sources = new Map<string, Newest & { readonly key: string }>()
-    /** Of the line before: most lines follow one of their own source. */
+    /** Cached from the previous line, because consecutive lines usually have the same source. */
     let taskId = ''
     let stream = ''
     let here = { key: '', stamp: '', count: 0 }

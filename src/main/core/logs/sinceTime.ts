@@ -1,8 +1,10 @@
-// The user's `since`: a time, a number of seconds since 1970, or a span back from now.
-
 const units = { h: 3_600_000, m: 60_000, s: 1_000 } as const
 
-/** Seconds since 1970 with a fraction, as the engine wants it. @param now milliseconds @param since as in `15m`, `2h30m`, `2026-01-31T10:00:00Z` */
+/**
+ * Converts `since` to the fractional Unix seconds that Docker expects.
+ * @param since Unix seconds, a duration such as `2h30m`, or a timestamp such as `2026-01-31T10:00:00Z`
+ * @param now epoch milliseconds
+ */
 export function sinceTime(since: string, now: number): string {
   if (/^\d+(?:\.\d+)?$/.test(since)) return since
   const parts = [...since.matchAll(/(\d+(?:\.\d+)?)([hms])/g)]

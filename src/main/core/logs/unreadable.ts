@@ -1,4 +1,4 @@
-// Why Docker has no output of a running service to show: its log driver keeps none that can be read back.
+// Detects log drivers whose logs Docker cannot read back, and suggests a fix.
 import { z } from 'zod'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
@@ -12,9 +12,9 @@ export interface LogDriver {
 }
 
 export interface Unreadable {
-  /** What is so and what to change. */
+  /** Explains the problem and the fix. */
   readonly text: string
-  /** The docker command that changes it. */
+  /** The docker command that applies the fix. */
   readonly command: string
 }
 
@@ -31,15 +31,15 @@ const taskRecord = z.object({ Spec: z.object({ LogDriver: driverRecord }) })
 const swarmRecord = z.object({ Spec: z.object({ TaskDefaults: z.object({ LogDriver: driverRecord }) }) })
 const infoRecord = z.object({ LoggingDriver: z.string(), Swarm: z.object({ NodeID: z.string() }) })
 
-/** The driver that a service asks for itself, or null. @param raw the engine's own object */
+/** Null if the service uses the default driver. @param raw the service as Docker returns it */
 export const driverOfService = (raw: unknown): LogDriver | null =>
   serviceRecord.safeParse(raw).data?.Spec.TaskTemplate.LogDriver ?? null
 export const driverOfTask = (raw: unknown): LogDriver | null =>
   taskRecord.safeParse(raw).data?.Spec.LogDriver ?? null
 
 /**
- * The driver of tasks whose service asks for none: the swarm's default, else that of the connected engine. Null where the
- * tasks run on other engines, whose defaults a manager does not know. GET /swarm, GET /info.
+ * Returns the swarm's default driver, or else that of the connected engine. Returns null if the tasks run on other nodes,
+ * because a manager does not know their defaults. GET /swarm, GET /info.
  */
 export async function defaultDriver(
   engine: Engine,
@@ -50,20 +50,20 @@ export async function defaultDriver(
   const ofSwarm = swarmRecord.safeParse(swarm).data?.Spec.TaskDefaults.LogDriver ?? null
   if (ofSwarm !== null) return ofSwarm
   const info = infoRecord.safeParse(
-    await askJson(engine, { path: '/info', about: 'the engine itself' }, signal),
+    await askJson(engine, { path: '/info', about: 'system information' }, signal),
   ).data
   const isItsOwn = scene.tasks.length > 0 && scene.tasks.every((task) => task.nodeId === info?.Swarm.NodeID)
   return info !== undefined && isItsOwn ? { name: info.LoggingDriver, options: {} } : null
 }
 
-/** These read back what they wrote; beside all others Docker keeps a copy since version 20.10. */
+/** These drivers support reading. For all others, Docker 20.10 and later keeps a local cache (dual logging). */
 const readers: ReadonlySet<string> = new Set(['json-file', 'local', 'journald'])
 const keepsCopies = (version: string): boolean => {
   const [major = 0, minor = 0] = version.split('.').map(Number)
   return major > 20 || (major === 20 && minor >= 10)
 }
 
-/** @param service its name, and its stack or null @param nodes those with tasks of it */
+/** Returns null if the logs are readable. @param nodes the nodes that run the service's tasks */
 export function whyUnreadable(
   { name, options }: LogDriver,
   service: { readonly name: string; readonly stack: string | null },
@@ -73,7 +73,7 @@ export function whyUnreadable(
   const alsoInFile =
     service.stack === null
       ? ''
-      : ` Change it in the file of stack ${service.stack} too, or the next deploy undoes it.`
+      : ` Change it in the Compose file of stack ${service.stack} too, or the next deploy undoes it.`
   const switchDriver = shellLine([...update, '--log-driver', 'json-file', service.name])
   if (name === 'none') {
     return {
@@ -86,7 +86,7 @@ export function whyUnreadable(
     const kept = Object.entries(options).filter(([key]) => key !== 'cache-disabled')
     const flags = kept.flatMap(([key, value]) => [
       '--log-opt',
-      // A token or password stays out of sight; the user has it
+      // Secrets are masked. The user must fill them in.
       `${key}=${/token|password|secret|key/i.test(key) ? '…' : value}`,
     ])
     return {

@@ -1,26 +1,26 @@
-// A program and the child that runs in its place end together. Plain JavaScript, because scripts need it before TypeScript
-// can run, on an old Node too.
+// Ties the lifetime of a child process to its parent. This is plain JavaScript because scripts need it before TypeScript
+// can run, even on old Node versions.
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 
-/** Set for a program that Swarmdeck itself starts. */
-const mark = 'SWARMDECK_ENDS_WITH_PARENT'
+/** Set for processes that Swarmdeck starts. */
+const MARKER_VARIABLE = 'SWARMDECK_ENDS_WITH_PARENT'
 
 /** The environment of a child that calls `endWithParent`. */
-export const endingWithParent = { [mark]: '1' }
+export const endingWithParent = { [MARKER_VARIABLE]: '1' }
 
 let parentWatch
 
 /**
- * Sends this process SIGTERM once its parent is gone, even by SIGKILL: nobody could stop it from there any more. Only
- * where npm, npx or Swarmdeck is the parent: what a shell starts in the background may outlive the shell.
+ * Sends this process SIGTERM when its parent exits, even by SIGKILL, so that it is not orphaned. Applies only if the
+ * parent is npm, npx or Swarmdeck: a shell's background jobs are allowed to outlive the shell.
  */
 export function endWithParent() {
-  if (process.env[mark] === undefined && process.env.npm_lifecycle_event === undefined) return
+  if (process.env[MARKER_VARIABLE] === undefined && process.env.npm_lifecycle_event === undefined) return
   const parent = process.ppid
   const npm = isShell(parent) ? parentOf(parent) : null
   parentWatch = setInterval(() => {
-    if (process.ppid === parent && isThere(parent) && (npm === null || parentOf(parent) === npm)) return
+    if (process.ppid === parent && isRunning(parent) && (npm === null || parentOf(parent) === npm)) return
     stopWatchingParent()
     process.kill(process.pid, 'SIGTERM')
   }, 500)
@@ -33,18 +33,18 @@ export function stopWatchingParent() {
 }
 
 /**
- * Runs a program in place of this one: signals reach it, and it ends when this process is killed. Resolves to its exit code;
- * rejects where it cannot be started. `onStart` gets the child.
+ * Runs a program as if it replaced this process: signals are forwarded, and it exits if this process is killed.
+ * Resolves to its exit code, or rejects if it cannot be started. `onStart` receives the child process.
  */
 export async function runInstead(command, args, { onStart, ...options } = {}) {
   const env = { ...(options.env ?? process.env), ...endingWithParent }
   const child = spawn(command, args, { stdio: 'inherit', ...options, env })
   // The terminal sends Ctrl-C to the whole group already.
-  const pass = (signal) => {
+  const forwardSignal = (signal) => {
     if (signal !== 'SIGINT' || !process.stdin.isTTY) child.kill(signal)
   }
   const signals = ['SIGTERM', 'SIGHUP', 'SIGINT']
-  for (const signal of signals) process.on(signal, pass)
+  for (const signal of signals) process.on(signal, forwardSignal)
   onStart?.(child)
   try {
     return await new Promise((resolve, reject) => {
@@ -52,14 +52,14 @@ export async function runInstead(command, args, { onStart, ...options } = {}) {
       child.on('close', (code, signal) => resolve(code ?? (signal === 'SIGINT' ? 130 : 143)))
     })
   } finally {
-    for (const signal of signals) process.off(signal, pass)
+    for (const signal of signals) process.off(signal, forwardSignal)
   }
 }
 
-/** On Linux the shell that npm starts a script with stays between the two, and outlives npm. */
+/** On Linux, npm runs scripts through an intermediate shell, which outlives npm. */
 const isShell = (pid) => /^([^\0]*\/)?(ba|da)?sh\0-c\0/.test(readProc(pid, 'cmdline') ?? '')
 
-/** Null where the system has no /proc. */
+/** Null on systems without /proc. */
 const parentOf = (pid) => /^PPid:\s*(\d+)$/m.exec(readProc(pid, 'status') ?? '')?.[1] ?? null
 
 function readProc(pid, name) {
@@ -70,8 +70,8 @@ function readProc(pid, name) {
   }
 }
 
-/** On Windows an orphan keeps the number of its parent. */
-function isThere(pid) {
+/** Needed on Windows, where an orphan's ppid does not change. */
+function isRunning(pid) {
   try {
     return process.kill(pid, 0)
   } catch (error) {

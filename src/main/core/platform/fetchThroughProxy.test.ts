@@ -1,4 +1,4 @@
-// The proxy that the environment names, with one in this process.
+// Uses an in-process proxy server.
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -6,7 +6,6 @@ import { fetchThroughProxy } from './fetchThroughProxy.ts'
 
 let server: Server
 let address = ''
-/** What the proxy was asked for. */
 const asked: string[] = []
 beforeEach(async () => {
   server = createServer((request, response) => {
@@ -27,7 +26,7 @@ afterEach(() => {
   server.close()
 })
 
-it('sends requests through the proxy, but for this machine and what NO_PROXY names', async () => {
+it('sends requests through the proxy, except for localhost and NO_PROXY hosts', async () => {
   expect(fetchThroughProxy({ HTTPS_PROXY: address, NO_PROXY: 'inside.invalid' })).toBeNull()
   await expect(fetch('https://hooks.invalid/x')).rejects.toThrow()
   expect(asked).toEqual(['hooks.invalid:443'])

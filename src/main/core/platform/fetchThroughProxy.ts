@@ -1,4 +1,4 @@
-// Behind a company's proxy: webhooks and registries are reached through the one that the environment names.
+// Corporate proxy support for webhook and registry requests.
 import http from 'node:http'
 import https from 'node:https'
 
@@ -8,13 +8,13 @@ const namesProxy = (env: Env): boolean =>
   ['http_proxy', 'https_proxy', 'HTTP_PROXY', 'HTTPS_PROXY'].some((name) => (env[name] ?? '') !== '')
 
 /**
- * Sends `fetch` through the proxy of HTTP_PROXY and HTTPS_PROXY, but for this machine and what NO_PROXY names. Links to engines
- * and questions to an app's own address go straight there as before.
- * @returns what the user must do where this Node cannot; null where nothing is to be done
+ * Routes `fetch` through HTTP_PROXY and HTTPS_PROXY, except for localhost and NO_PROXY hosts. Docker connections and
+ * requests to a deployed app stay direct.
+ * @returns instructions for the user if this Node version needs manual setup, otherwise null
  */
 export function fetchThroughProxy(env: Env): string | null {
   if (!namesProxy(env)) return null
-  // Node 24.14 is the first that has it.
+  // Added in Node 24.14.
   if (!('setGlobalProxyFromEnv' in http))
     return env['NODE_USE_ENV_PROXY'] === '1'
       ? null

@@ -1,6 +1,6 @@
-// JSON that may be none: files that others write, or that were cut.
+// Lenient JSON parsing for third-party or truncated files.
 
-/** What a text says as JSON; null where it is none. */
+/** Returns null if the text is not valid JSON. */
 export function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text)
@@ -9,7 +9,7 @@ export function jsonOf(text: string): unknown {
   }
 }
 
-/** The same for JSON with comments and commas at the ends of lists, as Deno and .NET read it. */
+/** Also accepts comments and trailing commas, as Deno and .NET do. */
 export const jsoncOf = (text: string): unknown =>
   jsonOf(
     text

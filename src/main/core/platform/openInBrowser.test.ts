@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { forwardCommand, openerFor, redirectPage } from './openInBrowser.ts'
 
 describe('opening the browser', () => {
-  it('uses the opener of the platform, and none where there is no display', () => {
+  it('uses the platform’s open command, or none without a display', () => {
     expect(openerFor('darwin', {})?.('a')).toEqual(['open', 'a'])
     expect(openerFor('win32', {})?.('C:\\R&D\\a')).toEqual({ shell: 'start "" "C:\\R&D\\a"' })
     expect(openerFor('linux', { DISPLAY: ':0' })?.('a')).toEqual(['xdg-open', 'a'])
@@ -10,7 +10,7 @@ describe('opening the browser', () => {
     expect(openerFor('linux', {})).toBeNull()
   })
 
-  it('says how to forward the port in an SSH session or without a display, and nothing elsewhere', () => {
+  it('suggests port forwarding only in an SSH session or without a display', () => {
     const command = (env: NodeJS.ProcessEnv): string | null =>
       forwardCommand(new URL('http://127.0.0.1:7780/'), { user: 'ops', platform: 'linux', name: 'box', env })
     const inSession = { SSH_CONNECTION: '10.0.0.9 50122 10.0.0.5 22', DISPLAY: ':10' }
@@ -21,7 +21,7 @@ describe('opening the browser', () => {
     expect(command({ DISPLAY: ':0' })).toBeNull()
   })
 
-  it('leads to the address, whatever characters the token has', () => {
+  it('escapes special characters in the redirect URL', () => {
     expect(redirectPage('http://127.0.0.1:7780/#token=a"b&c')).toContain(
       'url=http://127.0.0.1:7780/#token=a&#34;b&#38;c',
     )

@@ -1,5 +1,5 @@
-// Opens an address in the user's browser, if there is one. The address holds a token, and a command line can be read by
-// every account of the machine: so the browser is given a file that only this account can read, and that leads there.
+// Opens a URL in the user's browser. The URL contains a token, and other accounts can read command lines, so the browser
+// is given a private file that redirects to the URL.
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { planSpawn, type Command } from './processes.ts'
 
-/** Does its best and stays silent: the address stands on the terminal already. */
+/** A browser that fails to start is ignored, because the URL is already printed in the terminal. */
 export function openInBrowser(address: string): void {
   const opener = openerFor(process.platform, process.env)
   if (opener === null) return
@@ -22,19 +22,18 @@ export function openInBrowser(address: string): void {
     .unref()
 }
 
-/** The machine that the program runs on. */
 interface Here {
-  /** Login on it. */
+  /** The OS user name. */
   readonly user: string
   readonly platform: NodeJS.Platform
   readonly env: NodeJS.ProcessEnv
-  /** Where others reach it, as far as is known. */
+  /** The best known host name or address of this computer. */
   readonly name: string
 }
 
 /**
- * In an SSH session, or where no browser can be opened: the command that brings the port of `address` to the machine that the
- * user sits at. Null elsewhere. `sudo` and `tmux` hide an SSH session.
+ * Returns an ssh command that forwards the port of `address` to the user's computer. Returns null if a browser is
+ * available and this is not an SSH session. Both are checked because `sudo` and `tmux` hide an SSH session.
  */
 export function forwardCommand(address: URL, { user, platform, env, name }: Here): string | null {
   const [, , server = name, sshPort = '22'] = (env.SSH_CONNECTION ?? '').split(' ')
@@ -45,7 +44,7 @@ export function forwardCommand(address: URL, { user, platform, env, name }: Here
 
 type Opener = (file: string) => Command
 
-/** The command that opens a file in the default browser, or null where nothing could be seen. */
+/** The command that opens a file in the default browser, or null if there is no display. */
 export function openerFor(platform: NodeJS.Platform, env: NodeJS.ProcessEnv): Opener | null {
   if (platform === 'darwin') return (file) => ['open', file]
   if (platform === 'win32') return (file) => ({ shell: `start "" "${file}"` })

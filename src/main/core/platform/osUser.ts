@@ -1,7 +1,7 @@
 // The name of the OS account, for the audit log.
 import { userInfo } from 'node:os'
 
-/** An account without an entry in the user database, as containers run under, goes by $USER or its number. */
+/** Falls back to $USER or the UID if the account has no passwd entry, which is common in containers. */
 export function osUser(env: Readonly<Record<string, string | undefined>>, look = userInfo): string {
   try {
     return look().username

@@ -1,4 +1,4 @@
-// Operations on local paths that need `node:path`. Those that the page needs too are in `shared/localPath.ts`.
+// Operations on local paths that need `node:path`. Helpers that the renderer also needs are in `shared/localPath.ts`.
 import { homedir } from 'node:os'
 import { posix, win32 } from 'node:path'
 import { cleanTypedPath, toPosixPath } from '../../../shared/text/localPath.ts'

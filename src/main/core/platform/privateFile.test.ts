@@ -1,4 +1,3 @@
-// The files of the token and of the key.
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +14,7 @@ afterEach(() => rmSync(folder, { recursive: true }))
 let made = 0
 const token = { option: '--token-file', credential: 'swarmdeck.token', fresh: () => `T${(made += 1)}` }
 
-it('makes a file that only this account can read, and reads it from then on', () => {
+it('creates a private file and reuses it', () => {
   const path = join(folder, 'new', 'token')
   const first = privateText(token, path, {})
   expect(first).toMatchObject({ path, isNew: true })
@@ -23,7 +22,7 @@ it('makes a file that only this account can read, and reads it from then on', ()
   expect(privateText(token, path, {})).toEqual({ path, text: first?.text, isNew: false })
 })
 
-it.skipIf(isWindows)('refuses a file that others can read, and says what to do', () => {
+it.skipIf(isWindows)('rejects a file that others can read and suggests chmod', () => {
   const path = join(folder, 'token')
   writeFileSync(path, 'T')
   for (const mode of [0o640, 0o604]) {
@@ -32,11 +31,11 @@ it.skipIf(isWindows)('refuses a file that others can read, and says what to do',
   }
 })
 
-it('says why a file cannot be used', () => {
+it('reports why a file cannot be used', () => {
   expect(() => privateText(token, folder, {})).toThrow(/^--token-file .* cannot be used: EISDIR/)
 })
 
-it('without a file takes the credential that systemd hands over, which its folder protects', () => {
+it('falls back to the systemd credential and does not check its mode', () => {
   const credentials = join(folder, 'credentials')
   const env = { CREDENTIALS_DIRECTORY: credentials }
   expect(privateText(token, null, {})).toBeNull()

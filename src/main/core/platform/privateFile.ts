@@ -1,19 +1,19 @@
-// Files that only this account may read: the browser host's token, and the key that seals its passwords.
+// Files that only this account may read: the browser host's token and the key that encrypts its passwords.
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isAccessibleToOthers } from './fileModes.ts'
 
-/** How a person names it, and what a new one holds. */
+/** `option` is the CLI flag that names the file, and `generate` returns the content for a new file. */
 export interface PrivateText {
   readonly option: string
-  /** Its name among systemd's credentials. */
+  /** The name of the systemd credential. */
   readonly credential: string
   readonly fresh: () => string
 }
 
 /**
- * The text of `path`, which is created with mode 600 where it is missing; without `path`, that of the credential that systemd
- * hands to the service. Null where there is neither. Throws an Error whose message says what to do.
+ * Reads `path`, creating it with mode 600 if it is missing. Without `path`, reads the systemd credential, or returns null
+ * if there is none. Error messages are meant for the user.
  */
 export function privateText(
   { option, credential, fresh }: PrivateText,
@@ -22,7 +22,7 @@ export function privateText(
 ): { readonly path: string; readonly text: string; readonly isNew: boolean } | null {
   const credentials = env['CREDENTIALS_DIRECTORY']
   if (path === null) {
-    // Systemd protects the folder, and may let the service read the files by an access list, which looks like a group's right.
+    // The mode is not checked: systemd protects the folder, and its ACLs look like group permissions.
     const given = credentials === undefined ? null : join(credentials, credential)
     const text = given === null ? null : readIfThere(given)
     return given === null || text === null ? null : { path: given, text: text.trim(), isNew: false }

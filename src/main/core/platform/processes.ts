@@ -154,7 +154,7 @@ export function runProcess(command: Command, options: RunOptions): Promise<Proce
     })
     const stop = (): void => {
       if (forceTimer !== undefined) return
-      // If the command has finished, what it left running in the background is meant to stay.
+      // If the command has already exited, leave its background processes running.
       stopped = child.exitCode === null
       if (stopped) stopProcessTree(child, options)
       forceTimer = setTimeout(() => {

@@ -1,4 +1,4 @@
-// An open WebSocket as a wire, at either end. One that no longer answers is cut.
+// Adapts an open client or server WebSocket to a transport. Terminates the socket if it stops responding to pings.
 import type { WebSocket } from 'ws'
 import { WireListeners, type Wire } from '../../../shared/rpc/wire.ts'
 
@@ -15,7 +15,7 @@ export function wireOf(socket: WebSocket, pingEveryMs = 30_000): Wire {
   socket.on('pong', () => (alive = true))
   socket.on('message', (data, isBinary) => {
     if (isBinary) return socket.close(1003, 'text only')
-    // With the default binaryType a text message is one Buffer; the other shapes belong to other settings.
+    // With the default binaryType, a text message is always a single Buffer.
     if (Buffer.isBuffer(data)) listeners.emitMessage(data.toString('utf8'))
   })
   // An oversized or broken message is reported here, and `close` follows.

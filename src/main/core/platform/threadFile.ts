@@ -1,10 +1,9 @@
-// Where the program of a thread lies.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 
 /**
- * Beside the bundles, or where the sources run as they are.
- * @param bundle its name in electron.vite.config.ts @param source its own file
+ * Returns the path of a worker thread's bundle, or of its source file when running unbundled.
+ * @param bundle the entry name in electron.vite.config.ts
  */
 export const threadFile = (bundle: string, source: string): string =>
   [`${bundle}.js`, `../${bundle}.js`]

@@ -1,4 +1,4 @@
-// The Traefik that routes domains to services of this swarm, with the options that it runs with.
+// Finds the swarm's Traefik service and reads its configuration.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -36,8 +36,8 @@ type FindTools = Pick<ActionTools, 'nodeHost'>
 type Around = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 'nodes'>
 
 /**
- * Null where there is no Traefik, or none that looks for services of a swarm.
- * Errors: `engine.failed` where its options are in a file that cannot be read.
+ * Returns null if no Traefik service has a Swarm or Docker provider.
+ * Errors: `engine.failed` if its configuration file cannot be read.
  */
 export async function findProxy(
   engine: Engine,
@@ -48,7 +48,7 @@ export async function findProxy(
   for (const service of state.services.values()) {
     if (!isTraefik(service.image)) continue
     const read = await readService(engine, service.id, signal).catch((error: unknown) => {
-      // It was removed a moment ago.
+      // The service was removed after the snapshot was taken.
       if (error instanceof AppError && error.code === 'engine.notFound') return null
       throw error
     })
@@ -61,19 +61,19 @@ export async function findProxy(
       : await optionsOf(service, container, state, tools, signal)
     const found = proxyOf(options, service.image)
     if (found === null) continue
-    // Without a network among its options, it reaches what is in one of its own.
+    // If no network is configured, use one that the Traefik service is attached to.
     const own = service.networks.map((id) => state.networks.get(id)).find((each) => each?.ingress === false)
     return {
       ...found,
       network: found.network || (own?.name ?? ''),
-      // Its redirection comes first, and can be turned on and off without a change of the apps.
+      // Traefik's HTTPS redirect takes priority over the HTTP route, so it can be toggled without updating the apps.
       plainEntryPoint: isOurs ? 'web' : null,
     }
   }
   return null
 }
 
-/** A file comes before arguments, and those before variables. */
+/** A configuration file takes precedence over arguments, and arguments over environment variables. */
 async function optionsOf(
   service: Service,
   { Args, Command, Env, ...mounts }: z.infer<typeof started>,
@@ -93,13 +93,13 @@ async function optionsOf(
   return given.size > 0 ? given : variables
 }
 
-/** Neither the socket nor the certificates are a reason to look for a file. */
+/** Ignores unrelated mounts such as the Docker socket and certificates. */
 const isForFile = (mount: unknown): boolean =>
   /\btraefik\b[^"]*"|\.(?:ya?ml|toml)"/i.test(JSON.stringify(mount))
 
 const script = 'for file; do [ -f "$file" ] && echo "$file" && exec cat "$file"; done'
 
-/** From its container: however the file got there. Null where it has none. */
+/** Reads the file inside the container, which works for any mount type. Returns null if there is no file. */
 async function readFile(
   { id, name }: Service,
   paths: readonly string[],
@@ -110,7 +110,7 @@ async function readFile(
   const task = [...tasks.values()].find(({ serviceId, phase }) => serviceId === id && phase === 'running')
   const node = nodes.get(task?.nodeId ?? '')
   try {
-    if (!task?.nodeId || !task.containerId) throw new Error('it does not run')
+    if (!task?.nodeId || !task.containerId) throw new Error('the service is not running')
     const engine = await (await nodeHost(task.nodeId, signal)).engine(signal)
     const command = ['/bin/sh', '-c', script, 'sh', ...paths]
     const said = (await execIn(engine, task.containerId, command, { signal })).stdout.toString('utf8')
@@ -120,7 +120,7 @@ async function readFile(
     signal.throwIfAborted()
     const why = errorMessage(error).replace(/\.$/, '')
     throw new AppError('engine.failed', `The settings of ${name} cannot be read: ${why}.`, {
-      hint: `Traefik has them in a file in its container${node === undefined ? '' : ` on ${node.hostname}`}. Connect that node, or leave the domain empty and write the labels for Traefik by hand.`,
+      hint: `Traefik reads its settings from a file in its container${node === undefined ? '' : ` on ${node.hostname}`}. Connect that node, or leave the domain empty and add the Traefik labels manually.`,
     })
   }
 }

@@ -9,7 +9,7 @@ const settings = { node: 'node1', email: 'ops@example.com', staging: true, redir
 
 const open = { domains: ['shop.example.com'], path: '', user: '', headers: {} }
 
-test('an address is read from its labels as it was written, with its password kept', () => {
+test('an address round-trips through its labels, which include the password hash', () => {
   const proxy = proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)
   const address = {
     domains: ['shop.example.com', 'www.shop.example.com'],
@@ -29,7 +29,7 @@ test('an address is read from its labels as it was written, with its password ke
   expect(addressIn('shop', { ...labels, 'traefik.http.routers.shop.rule': 'HostRegexp(`.+`)' })).toBeNull()
 })
 
-test('an app gets the labels that were tried with a real Traefik', () => {
+test('an app gets the labels that were verified against a real Traefik', () => {
   const proxy = proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)
   if (proxy === null) throw new Error('no Traefik was read')
   const route = { address: open, login: '', port: 80 }
@@ -48,7 +48,7 @@ test('reads the Traefik that Swarmdeck sets up', () => {
   })
 })
 
-test('reads a Traefik 2 without https, and names its network as version 2 does', () => {
+test('reads a Traefik 2 configuration without HTTPS and uses the version 2 network label', () => {
   const found = proxyOf(
     optionsOfArgs([
       '--providers.docker.swarmMode=true',
@@ -67,13 +67,13 @@ test('reads a Traefik 2 without https, and names its network as version 2 does',
   })
 })
 
-test('a Traefik that does not look for services is none', () => {
+test('ignores a Traefik without a Swarm or Docker provider', () => {
   expect(
     proxyOf(optionsOfArgs(['--providers.file.filename=/routes.yml', '--entrypoints.web.address=:80'])),
   ).toBeNull()
 })
 
-test('reads a Traefik that is set up by variables or by a file as one that is set up by arguments', () => {
+test('reads the same configuration from environment variables, YAML and TOML', () => {
   const expected = {
     provider: 'swarm',
     network: 'public',
@@ -107,7 +107,7 @@ email = "ops@example.com"`
   expect(proxyOf(optionsOfFile('/traefik.yml', 'providers: { swarm: {} }'))?.provider).toBe('swarm')
 })
 
-test('asks a Traefik for no more retries than it does well', () => {
+test('enables only the retries that the Traefik version supports', () => {
   const images = ['traefik:v2.11', 'traefik:v3.6.4', 'traefik:v3.7.2', 'traefik:v3.7.9', 'traefik:v3']
   expect(images.map(retriesOf)).toEqual(['untaken', 'untaken', 'none', 'unanswered', 'untaken'])
 })

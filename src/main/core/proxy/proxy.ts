@@ -1,4 +1,4 @@
-// How a swarm's Traefik leads domains to apps. Pure.
+// Builds the Traefik labels that route domains to apps.
 import {
   middlewareLabels,
   middlewareOf,
@@ -10,26 +10,26 @@ import type { TraefikOptions } from './traefikOptions.ts'
 
 export const noAddress: AppAddress = { domains: [], path: '', user: '', headers: {} }
 
-/** How a swarm's Traefik is set up, as far as an app needs it. */
+/** The parts of the Traefik configuration that affect an app's labels. */
 export interface Proxy {
-  /** As its labels name it. */
+  /** The provider name used in label keys. */
   readonly provider: 'swarm' | 'docker'
-  /** By which it reaches apps. */
+  /** The network that Traefik uses to reach apps. */
   readonly network: string
   readonly entryPoint: string
-  /** Answers http as well; null where that is left to whoever set Traefik up. */
+  /** An additional HTTP entry point. Null if Swarmdeck does not manage this Traefik. */
   readonly plainEntryPoint: string | null
-  /** Null where it has no way in by https. */
+  /** The certificate resolver. Empty if there is none, and null if there is no HTTPS entry point. */
   readonly certificates: string | null
-  /** Without these labels it passes over a service. */
+  /** Traefik ignores services without these labels. */
   readonly constraints: Readonly<Record<string, string>>
   readonly retries: Retries
 }
 
-/** What Traefik asks another task for: requests that no task took, also those that a task ended in the middle of, or none. */
+/** Which requests Traefik retries on another task. `untaken`: failed connections. `unanswered`: also interrupted requests. */
 export type Retries = 'untaken' | 'unanswered' | 'none'
 
-/** Retrying requests that were begun came with 3.7.0, and broke WebSockets until 3.7.8. */
+/** Traefik 3.7.0 added retries for interrupted requests, which broke WebSockets until 3.7.8. */
 export function retriesOf(image: string): Retries {
   const [, major = NaN, minor = NaN, patch = NaN] = (
     /traefik:v?(\d+)(?:\.(\d+))?(?:\.(\d+))?/.exec(image) ?? []
@@ -38,7 +38,7 @@ export function retriesOf(image: string): Retries {
   return major > 3 || (major === 3 && (minor > 7 || (minor === 7 && patch >= 8))) ? 'unanswered' : 'untaken'
 }
 
-/** The labels that an expression such as ``Label(`traefik.constraint-label`, `public`)`` asks for. */
+/** The labels that an expression such as ``Label(`traefik.constraint-label`, `public`)`` requires. */
 function constraintsIn(expression: string): Record<string, string> {
   // One side of an `||` is enough.
   const [first = ''] = expression.split('||')
@@ -48,7 +48,7 @@ function constraintsIn(expression: string): Record<string, string> {
   )
 }
 
-/** @param image of its service @returns null where it does not look for services of a swarm */
+/** @param image the Traefik image @returns null if no Swarm or Docker provider is configured */
 export function proxyOf(options: TraefikOptions, image = ''): Proxy | null {
   const find = (name: RegExp, value = /^/): string | undefined =>
     [...options].find(([key, found]) => name.test(key) && value.test(found))?.[0]
@@ -75,16 +75,16 @@ export function proxyOf(options: TraefikOptions, image = ''): Proxy | null {
 
 export interface Route {
   readonly address: AppAddress
-  /** Who may look, as `htpasswd` writes it: `user:hash`; empty: everybody. */
+  /** Basic auth credentials in htpasswd format (`user:hash`). Empty for a public route. */
   readonly login: string
-  /** In the container. */
+  /** The container port. */
   readonly port: number
 }
 
-/** Of the label that names the port in the container. */
+/** The key of the label that holds the container port. */
 export const portKey = (app: string): string => `traefik.http.services.${app}.loadbalancer.server.port`
 
-/** A task that stops is asked for a moment longer: Traefik then asks another one. */
+/** Traefik briefly keeps sending requests to a stopping task. Retries pass them to another task. */
 const retryLabels = (app: string, retries: Retries): Record<string, string> =>
   retries === 'none'
     ? {}
@@ -94,7 +94,7 @@ const retryLabels = (app: string, retries: Retries): Record<string, string> =>
         ...(retries === 'unanswered' ? { [`${middlewareOf(app)}-retry.retry.status`]: '502' } : {}),
       }
 
-/** The labels by which Traefik leads requests to a service. @param others middlewares that somebody else added */
+/** @param others middlewares that were added outside Swarmdeck */
 export function routeLabels(
   app: string,
   { address, login, port }: Route,
@@ -105,7 +105,7 @@ export function routeLabels(
   const rule = ruleOf(address)
   const { provider, network, entryPoint, plainEntryPoint, certificates, constraints, retries } = proxy
   const { labels, names } = middlewareLabels(app, address, login)
-  // Last: what an earlier one refuses is not asked again.
+  // Retry comes last, so that requests rejected by another middleware are not retried.
   const all = [...others, ...names, ...(retries === 'none' ? [] : [`${app}-retry`])]
   const through = (name: string): Record<string, string> =>
     all.length === 0 ? {} : { [`${name}.middlewares`]: all.join(',') }
@@ -135,7 +135,7 @@ const written = ['rule', 'entrypoints', 'middlewares', 'tls', 'tls.certresolver'
 const isOwnMiddleware = (app: string, name: string): boolean =>
   ['login', 'headers', 'retry'].some((kind) => name === `${app}-${kind}`)
 
-/** A service's labels without those that `routeLabels` writes, and the middlewares among them that somebody else added. */
+/** Removes the labels that `routeLabels` writes. `others` lists the middlewares that were added outside Swarmdeck. */
 export function withoutRoute(
   app: string,
   labels: Readonly<Record<string, string>>,

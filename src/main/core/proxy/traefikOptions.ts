@@ -1,9 +1,9 @@
-// The options that a Traefik runs with. It reads them from a file, from its arguments or from variables: from the first of these
-// that there is, never from two. Pure.
+// Parses Traefik's static configuration. Traefik uses the first available source and never combines them: a file,
+// arguments, or environment variables.
 import { parse as parseToml } from 'smol-toml'
 import { parse as parseYaml } from 'yaml'
 
-/** By name, as in `providers.swarm.network`. Names from a file keep their case: labels refer to entry points as written there. */
+/** Keys look like `providers.swarm.network`. Keys from a file keep their case, because labels must match entry point names. */
 export type TraefikOptions = ReadonlyMap<string, string>
 
 export function optionsOfArgs(args: readonly string[]): TraefikOptions {
@@ -20,7 +20,7 @@ export function optionsOfArgs(args: readonly string[]): TraefikOptions {
 
 const variable = /^TRAEFIK_([^=]+)=(.*)$/s
 
-/** @param env as in `TRAEFIK_PROVIDERS_SWARM_NETWORK=public` */
+/** @param env entries such as `TRAEFIK_PROVIDERS_SWARM_NETWORK=public` */
 export const optionsOfVariables = (env: readonly string[]): TraefikOptions =>
   new Map(
     env.flatMap((each): [string, string][] => {
@@ -31,13 +31,13 @@ export const optionsOfVariables = (env: readonly string[]): TraefikOptions =>
     }),
   )
 
-/** Errors: those of the parsers, where the file is neither YAML nor TOML. */
+/** Throws if the YAML or TOML is invalid. */
 export function optionsOfFile(path: string, text: string): TraefikOptions {
   const options = new Map<string, string>()
   const add = (name: string, value: unknown): void => {
     const parts = typeof value === 'object' && value !== null ? Object.entries(value) : []
     for (const [key, part] of parts) add(name === '' ? key : `${name}.${key}`, part)
-    // `swarm: {}` is enough to turn it on.
+    // An empty section such as `swarm: {}` enables the feature.
     if (parts.length === 0 && name !== '')
       options.set(name, typeof value === 'string' ? value : (JSON.stringify(value) ?? 'true'))
   }
@@ -50,7 +50,7 @@ const usualFiles = folders.flatMap((folder) =>
   ['toml', 'yaml', 'yml'].map((ending) => `${folder}/traefik.${ending}`),
 )
 
-/** Where Traefik looks for its file, in this order. */
+/** The paths that Traefik searches for its configuration file, in order. */
 export function filesOf(args: readonly string[], env: readonly string[]): readonly string[] {
   const named = optionsOfArgs(args).get('configfile') ?? optionsOfVariables(env).get('configfile')
   return named === undefined ? usualFiles : [named, ...usualFiles]

@@ -1,4 +1,4 @@
-// What is known of apps beside their services: the newest commit of each repository, and the builds with their logs.
+// Stores each app's latest commits, and its builds with their logs.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import {
@@ -11,21 +11,21 @@ import {
 } from '../../../shared/model/app.ts'
 import { inStore } from './database.ts'
 
-/** All throw `store.failed` where SQLite does. */
+/** All methods throw `store.failed` on SQLite errors. */
 export interface AppBook {
   commits(connectionId: string): AppCommits[]
   setCommits(connectionId: string, commits: AppCommits): void
-  /** Newest first. @param app of this one only */
+  /** Newest first, optionally filtered by app. */
   builds(connectionId: string, app?: string): AppBuild[]
   addBuild(connectionId: string, build: Omit<AppBuild, 'id'>, log: readonly BuildLine[]): void
-  /** Null where the build is no longer kept. */
+  /** Null if the build has been pruned. */
   log(connectionId: string, buildId: number): BuildLine[] | null
-  /** The app is gone. */
+  /** Deletes the app's commits and builds. */
   forget(connectionId: string, app: string): void
 }
 
 const keptBuilds = 30
-/** Of the longest log its end counts. */
+/** Longer logs keep only their last lines. */
 const keptLines = 5000
 const row = z
   .object({ id: z.number(), document: z.string() })
@@ -77,7 +77,7 @@ export function appBook(database: DatabaseSync): AppBook {
         return found === undefined ? null : z.array(buildLine).parse(JSON.parse(String(found['log'])))
       }),
     forget: (connectionId, app) =>
-      inStore('forget an app', () => {
+      inStore('delete the records of an app', () => {
         for (const table of ['app_commits', 'app_builds'])
           database.prepare(`DELETE FROM ${table} WHERE connection_id = ? AND app = ?`).run(connectionId, app)
       }),

@@ -1,4 +1,4 @@
-// The audit log: who did what from here, with the command line and the outcome.
+// The audit log records each action with its user, command line and outcome.
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
 import { z } from 'zod'
 import { auditEntry, type AuditEntry } from '../../../shared/model/audit.ts'
@@ -7,21 +7,20 @@ import { inStore } from './database.ts'
 
 export interface AuditLog {
   /**
-   * Writes one entry and answers its id. What it tells of is done even where it cannot be written down: that is logged and not
-   * thrown, and the id is 0.
+   * Returns the new entry's ID. A write failure must not block the action, so it is logged and the ID is 0.
    */
   add(entry: Omit<AuditEntry, 'id' | 'at'>): number
-  /** What became of it. Never throws either. */
+  /** Records the outcome. Never throws. */
   settle(id: number, outcome: AuditEntry['outcome'], detail: string): void
-  /** Newest first; `before` is the id of the last one already seen. */
+  /** Newest first. `before` is the ID of the last entry on the previous page. */
   list(filter: {
     connectionId?: string | undefined
     limit: number
     before?: number | undefined
   }): AuditEntry[]
-  /** The latest of each target that ended since then, where it failed. */
+  /** Failed or rolled-back entries after `since` that no later finished entry for the same target supersedes. */
   failed(connectionId: string, since: string): AuditEntry[]
-  /** Entries an earlier run left `running` (it was killed): nobody follows them any more. */
+  /** Marks entries that a killed process left `running` as `detached`. */
   detachLeftovers(): void
 }
 
@@ -47,7 +46,7 @@ const row = z
   }))
   .pipe(auditEntry)
 
-/** The audit log of this database. What only reads throws `store.failed` where SQLite does. */
+/** Reads throw `store.failed` on SQLite errors. */
 export function auditLog(database: DatabaseSync, log: Log): AuditLog {
   const write = (about: string, work: () => number): number => {
     try {
@@ -124,7 +123,7 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
       inStore('write the audit log', () => {
         database
           .prepare(
-            `UPDATE audit SET outcome = 'detached', detail = 'Swarmdeck ended before it was done'
+            `UPDATE audit SET outcome = 'detached', detail = 'Swarmdeck exited before the action finished'
              WHERE outcome = 'running'`,
           )
           .run()

@@ -1,5 +1,5 @@
-// Opens the one database file, `swarmdeck.db` in the data folder, readable by this OS account only. A damaged file or
-// one of a newer release is reported and left exactly as it is.
+// Opens `swarmdeck.db` in the data folder, readable only by this OS account. A corrupt file, or one from a newer release,
+// is reported and never modified.
 import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -11,8 +11,8 @@ import { migrate, schemaVersion } from './migrations.ts'
 const fileName = 'swarmdeck.db'
 
 /**
- * Opens (creating it where missing) the database in `dataDir` and brings it to this release's version.
- * Errors: `store.failed` where the folder cannot be written, or the file is damaged or of a newer release.
+ * Opens or creates the database and migrates it to the current schema.
+ * Errors: `store.failed` if the folder is not writable, or the file is corrupt or from a newer release.
  */
 export function openDatabase(dataDir: string): DatabaseSync {
   const path = join(dataDir, fileName)
@@ -20,14 +20,14 @@ export function openDatabase(dataDir: string): DatabaseSync {
   preparePrivateFile(path)
   let database: DatabaseSync | undefined
   try {
-    // The desktop and the browser host may have it open at once: a writer waits for the other that long.
+    // The desktop app and the browser host may share the file, so a writer waits for the other's lock.
     database = new DatabaseSync(path, { timeout: 3000 })
     const version = versionOf(database)
     if (version > schemaVersion) {
       throw new AppError(
         'store.failed',
-        `${path} was written by a newer Swarmdeck (version ${version} of its shape; this one knows ${schemaVersion}).`,
-        { hint: 'Upgrade Swarmdeck, or start it with another data folder. The file was left as it is.' },
+        `${path} was written by a newer Swarmdeck (schema version ${version}; this release supports up to ${schemaVersion}).`,
+        { hint: 'Upgrade Swarmdeck, or start it with another data folder. The file was not changed.' },
       )
     }
     if (!isSound(database)) throw new Error('the integrity check failed')
@@ -42,20 +42,19 @@ export function openDatabase(dataDir: string): DatabaseSync {
     database?.close()
     if (error instanceof AppError) throw error
     throw new AppError('store.failed', `${path} cannot be opened: ${reasonOf(error)}.`, {
-      hint: 'Move the file away or restore it from a backup, then start again. It was left as it is.',
+      hint: 'Move the file elsewhere or restore it from a backup, then restart Swarmdeck. The file was not changed.',
       cause: error,
     })
   }
 }
 
-/** One of the same shape that ends with the program. */
 export function passingDatabase(): DatabaseSync {
   const database = new DatabaseSync(':memory:')
   migrate(database, 0)
   return database
 }
 
-/** Runs one piece of work on the database; what SQLite throws becomes `store.failed`. */
+/** Converts SQLite errors to `store.failed`. `operation` completes "The database could not …". */
 export function inStore<T>(what: string, work: () => T): T {
   try {
     return work()
@@ -104,7 +103,7 @@ function prepareFolder(dataDir: string): void {
     }
     const entries = readdirSync(dataDir)
     const facts = statSync(dataDir)
-    // A folder that serves others too (such as /tmp, or a home) is not ours to close; the file itself is private.
+    // Do not restrict a shared folder such as /tmp or a home folder. The database file itself is private.
     const isOurs = (name: string): boolean => name === 'chromium' || name.startsWith('swarmdeck.')
     const ours = entries.includes(fileName) || entries.every(isOurs)
     const shared =

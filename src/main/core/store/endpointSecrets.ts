@@ -1,18 +1,18 @@
-// Takes the secrets out of an endpoint and says which hop each belongs to: 0 is the target, 1… the jump hosts in order.
+// Separates passwords and passphrases from the endpoint that they belong to.
 import { assertNever } from '../../../shared/errors.ts'
 import { sudoHop, type Endpoint, type SshAuth, type SshHop } from '../../../shared/model/connection.ts'
 
 /** Passwords and passphrases by hop: index 0 is the target itself, 1… the jump hosts in order. */
 export interface EndpointSecrets {
   readonly hops: ReadonlyArray<string | null>
-  /** What sudo asks for on the target, where that is not the password of the login. */
+  /** The sudo password on the target, if it differs from the login password. */
   readonly sudo?: string | null
 }
 
 export interface SplitEndpoint {
-  /** The same endpoint with every password and passphrase null: what is saved and what may leave main. */
+  /** All passwords and passphrases are null, so this is safe to save and to send to the renderer. */
   readonly endpoint: Endpoint
-  /** By hop; null where none was given. Empty for endpoints that know no secrets. */
+  /** Indexed by hop, with null for a hop without a secret. Empty for non-SSH endpoints. */
   readonly hops: ReadonlyArray<string | null>
   readonly sudo: string | null
 }
@@ -34,12 +34,12 @@ export function splitEndpoint(given: Endpoint): SplitEndpoint {
   }
 }
 
-/** The target and the jump hosts, in the order secrets are counted. */
+/** The target followed by the jump hosts. Secrets use the same indexes. */
 export function hopsOf(given: Endpoint): readonly SshHop[] {
   return given.kind === 'ssh' ? [given, ...given.jump] : []
 }
 
-/** Whether a secret kept for `before` may be used for `after`: only for the same login there, proven the same way. */
+/** A saved secret may be reused only for the same host, port, user and authentication method. */
 export function keepsSecret(before: SshHop | undefined, after: SshHop): boolean {
   return (
     before !== undefined &&
@@ -52,8 +52,8 @@ export function keepsSecret(before: SshHop | undefined, after: SshHop): boolean 
 }
 
 /**
- * Hops whose secrets were kept for `before` and must not be offered on the way to `after`. The password for sudo (`sudoHop`) was
- * given for the login on the target.
+ * Returns the hops whose secrets were saved for `before` and must not be sent to `after`. The sudo password (`sudoHop`)
+ * belongs to the target's user.
  */
 export function strangersOn(after: Endpoint, before: Endpoint): number[] {
   const now = hopsOf(after)

@@ -1,4 +1,3 @@
-// The registry as docker uses it: push in pieces, pull, and what is no longer needed.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdtempSync, rmSync, utimesSync } from 'node:fs'
 import net from 'node:net'
@@ -49,7 +48,7 @@ async function pushImage(tag: string, layer: string): Promise<string> {
   return answer.headers.get('docker-content-digest') ?? ''
 }
 
-it('takes an image in pieces, and gives it by tag and by digest', async () => {
+it('accepts a chunked push and serves the image by tag and by digest', async () => {
   const digest = await pushImage('one', 'a layer')
   const byTag = await ask('/v2/app/manifests/one')
   expect(byTag.headers.get('docker-content-digest')).toBe(digest)
@@ -60,14 +59,14 @@ it('takes an image in pieces, and gives it by tag and by digest', async () => {
   expect((await ask(`/v2/app/blobs/${digestOf('none')}`, { method: 'HEAD' })).status).toBe(404)
 })
 
-it('refuses whoever lacks its login, and a layer that is not what its digest says', async () => {
+it('rejects missing credentials and a layer that does not match its digest', async () => {
   expect((await fetch(`${base}/v2/`, { headers: { Connection: 'close' } })).status).toBe(401)
   const begun = await ask('/v2/app/blobs/uploads/', { method: 'POST' })
   const place = `${begun.headers.get('location')}?digest=${digestOf('else')}`
   expect((await ask(place, { method: 'PUT', body: 'this' })).status).toBe(400)
 })
 
-it('forgets at its next start what nobody has asked for in two weeks', async () => {
+it('deletes blobs at startup that have been unused for two weeks', async () => {
   await pushImage('one', 'first layer')
   await pushImage('two', 'second layer')
   const old = new Date(Date.now() - 15 * 24 * 60 * 60_000)

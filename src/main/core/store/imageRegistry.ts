@@ -1,5 +1,6 @@
-// A registry inside this program (OCI Distribution 1.1, as far as docker push and pull use it). Nodes reach it through their SSH
-// connection, so only missing layers travel, and nothing is installed anywhere. Blobs lie in one folder, by their digest.
+// An in-process registry with the subset of OCI Distribution 1.1 that docker push and pull use. Nodes reach it through
+// their SSH connection, so only missing layers are transferred and nothing needs to be installed. Blobs are stored in
+// one folder, named by digest.
 import { createHash, randomBytes, randomUUID, timingSafeEqual } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
@@ -10,9 +11,9 @@ import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
 
 export interface ImageRegistry {
-  /** Anybody on a node reaches its end of the SSH connection: only who has this may push or pull. */
+  /** Required for every push and pull, because any user on a node can reach the SSH tunnel. */
   readonly login: { readonly username: string; readonly password: string }
-  /** Speaks with whoever is at the other end. */
+  /** Serves HTTP requests on the socket. */
   readonly serve: (socket: Duplex) => void
 }
 
@@ -24,11 +25,10 @@ const manifest = z.object({
   mediaType: z.string().optional(),
 })
 const digestForm = /^sha256:[0-9a-f]{64}$/
-/** What no build and no node has asked for so long is sent anew when it is needed; milliseconds. */
+/** Blobs that go unused for this long are deleted, and uploaded again when needed. */
 const keptMs = 14 * 24 * 60 * 60_000
 const dayMs = 24 * 60 * 60_000
 const unknown = { status: 404, code: 'NOT_FOUND' }
-/** No manifest is larger. */
 const mostManifest = 4 * 1024 * 1024
 
 export async function imageRegistry(folder: string): Promise<ImageRegistry> {
@@ -47,7 +47,7 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
 
   const server = createServer((request, response) => {
     answer(request, response).catch((error: unknown) => {
-      // Half an answer cannot be taken back: the reader sees that it broke off.
+      // It is too late for an error status, so drop the connection to signal the failure.
       if (response.headersSent) {
         response.destroy()
         return
@@ -57,7 +57,7 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
       response.end(JSON.stringify({ errors: [{ code, message: String(error) }] }))
     })
   })
-  // Layers may take long over a slow line.
+  // Large layers can take a long time on a slow connection.
   server.requestTimeout = 0
 
   async function answer(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
@@ -123,7 +123,7 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
     return response.end(method === 'HEAD' ? undefined : bytes)
   }
 
-  /** POST begins, PATCH adds, PUT ends with the digest. */
+  /** POST starts an upload, PATCH appends to it, and PUT completes it with the digest. */
   async function upload(
     request: IncomingMessage,
     response: ServerResponse,
@@ -165,7 +165,7 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
   }
 }
 
-/** Null where there is no such file; one that is there counts as used today. */
+/** Returns the file's size and marks it as recently used, or returns null if it does not exist. */
 async function sizeOfUsed(path: string): Promise<number | null> {
   try {
     const { size, mtimeMs } = await stat(path)
@@ -180,7 +180,7 @@ async function sizeOfUsed(path: string): Promise<number | null> {
 async function removeUnused(folder: string): Promise<void> {
   for (const name of await readdir(folder)) {
     const path = join(folder, name)
-    // Another program may use this folder, too, and be quicker.
+    // Another process that shares the folder may have deleted the file.
     const used = await stat(path).catch(() => null)
     if (used !== null && used.isFile() && Date.now() - used.mtimeMs > keptMs) await rm(path, { force: true })
   }

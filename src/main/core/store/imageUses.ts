@@ -1,21 +1,20 @@
-// The table `image_uses`: which images the tasks of a service used, and when the last one was seen. Swarm itself forgets all
-// but a service's latest tasks.
+// Records which images each service has used and when they were last seen. Swarm itself only retains recent tasks.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { inStore } from './database.ts'
 
 export interface ImageUse {
-  /** By name: it stays the same where a service is created anew. */
+  /** The service name, which unlike the ID survives re-creating the service. */
   readonly service: string
-  /** As its tasks ask for it. */
+  /** The image reference from the task spec. */
   readonly image: string
   /** ISO time. */
   readonly seenAt: string
 }
 
-/** Both throw `store.failed` where SQLite does. */
+/** Both methods throw `store.failed` on SQLite errors. */
 export interface ImageUses {
-  /** Keeps the latest of each. */
+  /** Keeps the latest time for each service and image. */
   see(swarmId: string, uses: readonly ImageUse[]): void
   of(swarmId: string): ImageUse[]
 }
@@ -24,7 +23,6 @@ const row = z
   .object({ service: z.string(), image: z.string(), seen_at: z.string() })
   .transform(({ service, image, seen_at: seenAt }) => ({ service, image, seenAt }))
 
-/** After a year nobody goes back to it. */
 const keptMs = 365 * 24 * 3_600_000
 
 export function imageUses(database: DatabaseSync): ImageUses {
@@ -33,7 +31,7 @@ export function imageUses(database: DatabaseSync): ImageUses {
   return {
     see: (swarmId, uses) => {
       if (uses.length === 0) return
-      inStore('note which images are used', () => {
+      inStore('save image usage', () => {
         const statement = database.prepare(keep)
         database.exec('BEGIN IMMEDIATE')
         try {
@@ -59,7 +57,7 @@ export function imageUses(database: DatabaseSync): ImageUses {
   }
 }
 
-/** Each service and image once, with the latest time. */
+/** Deduplicates by service and image, keeping the latest time. */
 export function latestUses(uses: readonly ImageUse[]): ImageUse[] {
   const latest = new Map<string, ImageUse>()
   for (const use of uses) {

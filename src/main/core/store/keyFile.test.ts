@@ -1,4 +1,3 @@
-// Secrets sealed with a key file, beside those of the desktop's keychain in the same data folder.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,7 +22,7 @@ async function using<T>(secrets: SecretStore, work: (store: Awaited<ReturnType<t
   }
 }
 
-it('opens what the same key sealed, and tells another key from damage', async () => {
+it('decrypts with the same key, and distinguishes a wrong key from damaged data', async () => {
   const key = freshKey()
   const sealed = await keyFileSecrets(key).seal('hunter2 ü')
   expect(Buffer.from(sealed).includes('hunter2')).toBe(false)
@@ -38,13 +37,13 @@ it('opens what the same key sealed, and tells another key from damage', async ()
 })
 
 it.each(['', 'secret', `${freshKey()}x`, Buffer.alloc(16).toString('base64')])(
-  'refuses %j as a key',
+  'rejects %j as a key',
   (text) => {
     expect(() => keyFileSecrets(text)).toThrow('openssl rand -base64 32')
   },
 )
 
-it('keeps secrets over a restart, and leaves those that the desktop sealed', async () => {
+it('persists secrets across restarts without affecting the desktop’s secrets', async () => {
   const file = keyFileSecrets(freshKey())
   await using(keychain, ({ secrets }) => secrets.keep('c1', 0, 'of the desktop'))
   await using(file, async ({ secrets }) => {
@@ -58,7 +57,7 @@ it('keeps secrets over a restart, and leaves those that the desktop sealed', asy
   })
   await using(file, ({ secrets }) => {
     expect(secrets.one('c1')).toBe('of the browser host')
-    // Another machine must get neither.
+    // Both copies must be deleted, so that neither is sent to a different server.
     secrets.forget('c1', 0)
   })
   await using(keychain, ({ secrets }) => expect(secrets.one('c1')).toBeNull())

@@ -1,22 +1,24 @@
-// Secrets sealed with a key that the user keeps in a file, for a program without a keychain.
+// Encrypts secrets with a key file, for hosts without a keychain.
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto'
 import type { SecretStore } from '../deps.ts'
 
-/** What is sealed begins with this, then: id of the key, nonce, tag, the encrypted text. */
+/** The format is this prefix, then the key ID, nonce, authentication tag and ciphertext. */
 const mark = Buffer.from('SDK1')
 const idBytes = 8
 const nonceBytes = 12
 const tagBytes = 16
 const headBytes = mark.length + idBytes
 
-/** A new key as it stands in its file: 256 random bits. `openssl rand -base64 32` makes one, too. */
+/** Equivalent to `openssl rand -base64 32`. */
 export const freshKey = (): string => randomBytes(32).toString('base64')
 
-/** @param text of the key file @throws Error where it holds no key */
+/** @param text the contents of the key file @throws Error if it is not a valid key */
 export function keyFileSecrets(text: string): SecretStore {
   const key = Buffer.from(text, 'base64')
   if (key.length !== 32 || !/^[\w+/-]{43}=?$/.test(text))
-    throw new Error('holds no key: 32 random bytes in base64, as `openssl rand -base64 32` prints them')
+    throw new Error(
+      'does not contain a valid key. Generate 32 random bytes in base64 with `openssl rand -base64 32`',
+    )
   const id = createHash('sha256').update('swarmdeck key file').update(key).digest().subarray(0, idBytes)
   const head = Buffer.concat([mark, id])
   return {
@@ -31,9 +33,10 @@ export function keyFileSecrets(text: string): SecretStore {
     },
     open: async (sealed) => {
       const bytes = Buffer.from(sealed)
-      if (!bytes.subarray(0, mark.length).equals(mark)) throw new Error('It was not sealed with a key file.')
+      if (!bytes.subarray(0, mark.length).equals(mark))
+        throw new Error('The secret was not encrypted with a key file.')
       if (!bytes.subarray(mark.length, headBytes).equals(id))
-        throw new Error('It was sealed with another key file.')
+        throw new Error('The secret was encrypted with another key file.')
       const tagAt = headBytes + nonceBytes
       const textAt = tagAt + tagBytes
       try {
@@ -43,7 +46,7 @@ export function keyFileSecrets(text: string): SecretStore {
         decipher.setAAD(head).setAuthTag(bytes.subarray(tagAt, textAt))
         return Buffer.concat([decipher.update(bytes.subarray(textAt)), decipher.final()]).toString('utf8')
       } catch (error) {
-        throw new Error('It is damaged.', { cause: error })
+        throw new Error('The encrypted secret is damaged.', { cause: error })
       }
     },
   }

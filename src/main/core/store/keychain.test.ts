@@ -1,4 +1,4 @@
-// Secrets under the keychains of each system, with a stand-in for Electron's safeStorage.
+// Tests each system's keychain with a fake of Electron's safeStorage.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** Marks what it seals as Chromium does; opens only what it has the key for. */
+/** Adds Chromium's version prefix, and decrypts only values that have this prefix or v10. */
 const safeStorage = (mark: 'v10' | 'v11' | 'v12', ready: Promise<void> = Promise.resolve()): SafeStorage => ({
   isAsyncEncryptionAvailable: async () => ready.then(() => true),
   encryptStringAsync: async (secret) => {
@@ -38,7 +38,7 @@ async function start(chosen: SafeStorage, platform: NodeJS.Platform = 'linux'): 
   stores.push(store)
   return store
 }
-/** Each owner with the mark of what is saved. */
+/** The version prefix of each saved secret, by owner. */
 function marks(): Record<string, string> {
   const database = new DatabaseSync(join(folder, 'swarmdeck.db'))
   const rows = database.prepare('SELECT owner, sealed FROM secrets').all()
@@ -50,14 +50,14 @@ function marks(): Record<string, string> {
     ]),
   )
 }
-/** As the release before did on a desktop whose name promises a keyring, and that runs none. */
+/** Simulates an earlier release on a desktop environment that normally has a keyring but was not running one. */
 async function saveUnprotected(): Promise<void> {
   const store = await start(safeStorage('v10'), 'darwin')
   for (const owner of ['prod', 'swarm:s1', 'backup:b1', 'setup:u1:m1', 'setup:u1:node:swarm'])
     await store.secrets.keep(owner, 0, `secret of ${owner}`)
 }
 
-it('saves with a keyring or the desktop portal, whatever the desktop is called', async () => {
+it('saves secrets with a keyring or the desktop portal on any desktop environment', async () => {
   for (const mark of ['v11', 'v12'] as const) {
     const store = await start(safeStorage(mark))
     await store.secrets.keep('prod', 0, 'hunter2')
@@ -73,7 +73,7 @@ it('saves nothing on Linux without a keyring, and says why', async () => {
   expect(marks()).toEqual({})
 })
 
-it('saves on macOS and Windows, where v10 is the mark of the keychain', async () => {
+it('saves secrets on macOS and Windows, where v10 means the keychain', async () => {
   for (const platform of ['darwin', 'win32'] as const) {
     const store = await start(safeStorage('v10'), platform)
     await store.secrets.keep(platform, 0, 'hunter2')
@@ -81,7 +81,7 @@ it('saves on macOS and Windows, where v10 is the mark of the keychain', async ()
   }
 })
 
-it('seals anew what was saved unprotected, once there is a keyring', async () => {
+it('re-encrypts unprotected secrets once a keyring is available', async () => {
   await saveUnprotected()
   const store = await start(safeStorage('v11'))
   expect(Object.values(marks())).toEqual(['v11', 'v11', 'v11', 'v11', 'v11'])
@@ -89,18 +89,18 @@ it('seals anew what was saved unprotected, once there is a keyring', async () =>
   expect(store.secrets.unsaved).toEqual([])
 })
 
-it('without a keyring, deletes passwords that were saved unprotected, but no unlock key', async () => {
+it('without a keyring, deletes unprotected passwords but keeps unlock keys', async () => {
   await saveUnprotected()
   const store = await start(safeStorage('v10'))
   expect(marks()).toEqual({ 'swarm:s1': 'v10', 'backup:b1': 'v10', 'setup:u1:node:swarm': 'v10' })
   expect([...store.secrets.unsaved].sort()).toEqual(['prod', 'setup:u1:m1'])
-  // This session goes on with them.
+  // They remain available for this session.
   expect(store.secrets.one('prod')).toBe('secret of prod')
   expect(store.secrets.one('backup:b1')).toBe('secret of backup:b1')
   expect((await start(safeStorage('v10'))).secrets.one('prod')).toBeNull()
 })
 
-it('starts without a keyring that is locked, and goes on with it when it answers', async () => {
+it('starts while the keyring is locked and adopts it once it is unlocked', async () => {
   await (await start(safeStorage('v11'))).secrets.keep('prod', 0, 'hunter2')
   let unlock = (): void => {}
   const locked = safeStorage('v11', new Promise((resolve) => (unlock = resolve)))
@@ -116,7 +116,7 @@ it('starts without a keyring that is locked, and goes on with it when it answers
   expect(marks()).toEqual({ prod: 'v11', stage: 'v11' })
 })
 
-it('starts also where safeStorage fails', async () => {
+it('starts even if safeStorage fails', async () => {
   const broken: SafeStorage = {
     ...safeStorage('v11'),
     isAsyncEncryptionAvailable: async () => Promise.reject(new Error('no session bus')),

@@ -1,5 +1,5 @@
-// Secrets sealed by the operating system's keychain, where there is one that truly seals. Electron's `safeStorage` is
-// handed in, so that this runs and is tested without Electron.
+// Encrypts secrets with the OS keychain, if a secure one is available. Electron's `safeStorage` is injected so that this
+// can be tested without Electron.
 import type { AppDeps, SecretStore } from '../deps.ts'
 
 /** These calls work only after the app is ready, and on Linux they wait until the keyring is unlocked. */
@@ -20,8 +20,8 @@ export type SafeStorage = AsyncSafeStorage | SyncSafeStorage
 const NO_KEYRING = 'No unlocked keyring was found (GNOME Keyring, KWallet or another Secret Service).'
 
 /**
- * The keychain's secrets for `createApp`. Where it does not answer within `patienceMs`, the app starts without: the user may
- * be typing the password of the keyring, and what it holds is adopted when it comes.
+ * Returns the secret store for `createApp`. If the keychain does not respond within `timeoutMs`, for example while the
+ * user types the keyring password, the app starts without it and adopts it later through `lateSecrets`.
  */
 export async function keychainSecrets(
   safeStorage: SafeStorage,
@@ -34,10 +34,10 @@ export async function keychainSecrets(
   const secrets = await Promise.race([opening, late])
   clearTimeout(timer)
   if (secrets !== null) return { secrets }
-  return { secrets: sessionSecrets('The keyring is locked or does not answer.'), lateSecrets: opening }
+  return { secrets: sessionSecrets('The keyring is locked or is not responding.'), lateSecrets: opening }
 }
 
-/** Where nothing can seal: secrets end with the program. */
+/** The fallback if encryption is unavailable. Secrets then last only until Swarmdeck exits. */
 export function sessionSecrets(reason: string): SecretStore {
   const refuse = (): Promise<never> => Promise.reject(new Error(reason))
   return { persistent: false, reason, seal: refuse, open: refuse }
@@ -61,7 +61,7 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
     (await safeStorage.decryptStringAsync(Buffer.from(sealed))).result
   const weak = platform === 'linux' ? { isWeak: hasPublicKey } : {}
   try {
-    // On Linux this is true also without a keyring, and `getSelectedStorageBackend` only names the desktop.
+    // On Linux, this is true even without a keyring, and `getSelectedStorageBackend` only reflects the desktop environment.
     if (await safeStorage.isAsyncEncryptionAvailable()) {
       const sealsTruly = platform !== 'linux' || !hasPublicKey(await safeStorage.encryptStringAsync('probe'))
       if (sealsTruly) {
@@ -71,14 +71,14 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
       return { ...sessionSecrets(NO_KEYRING), open, ...weak }
     }
   } catch {
-    // Reported in the same way as a plain no.
+    // Treat a failure as unavailable encryption.
   }
   return sessionSecrets(platform === 'linux' ? NO_KEYRING : 'The keychain of this account cannot be used.')
 }
 
 /**
- * Chromium on Linux marks what it encrypts with the key it takes from the keyring as v11, from the desktop portal as v12.
- * Without either it uses a key that stands in its source code, and marks that as v10. On other systems v10 is the keychain's.
+ * On Linux, Chromium prefixes ciphertext with v11 for a keyring key and v12 for a desktop portal key. Without either, it
+ * uses a hardcoded key and the prefix v10. On other systems, v10 means the keychain.
  */
 const hasPublicKey = (sealed: Uint8Array): boolean =>
   Buffer.from(sealed.subarray(0, 3)).toString('latin1') === 'v10'

@@ -1,4 +1,3 @@
-// One of two programs on the same data folder does what only one may do.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -19,13 +18,13 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** As another program wrote it. */
+/** Simulates another process holding the lease. */
 const write = (pid: number | undefined, at = new Date()): void =>
   void database
     .prepare('INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?)')
     .run('background', `${pid} other`, 'desktop', at.toISOString())
 
-it('goes to the first, and to the other once that one ends', async () => {
+it('is acquired only after the current holder releases it', async () => {
   write(process.ppid)
   const own = lease(database, 'background', 'browser', () => {}, { renewedMs: 10 })
   const changed = vi.fn()
@@ -34,7 +33,7 @@ it('goes to the first, and to the other once that one ends', async () => {
   database.exec('DELETE FROM leases')
   await vi.waitFor(() => expect(own.held).toBe(true))
   expect(own.holder()).toBe('browser')
-  // While this machine slept, another one took it.
+  // Another process took the lease while the computer slept.
   write(process.ppid)
   await vi.waitFor(() => expect(own.held).toBe(false))
   expect(changed).toHaveBeenCalledTimes(2)
@@ -42,7 +41,7 @@ it('goes to the first, and to the other once that one ends', async () => {
   expect(own.holder()).toBe('desktop')
 })
 
-it('is free where its program was killed, has not renewed it, or gave it back', () => {
+it('becomes available if its holder is killed, stops renewing it or releases it', () => {
   const { pid } = spawnSync(process.execPath, ['--version'])
   write(pid)
   const afterKilled = lease(database, 'background', 'browser', () => {})
@@ -55,7 +54,7 @@ it('is free where its program was killed, has not renewed it, or gave it back', 
   afterHanging.close()
 })
 
-it('is not relied on after a sleep, until it has been renewed', () => {
+it('does not count as held after a sleep until it is renewed', () => {
   const own = lease(database, 'background', 'browser', () => {})
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000)
   expect(own.held).toBe(false)

@@ -1,5 +1,5 @@
-// What only one program may do while several use this data folder, as the desktop and the browser host may: whoever holds the
-// lease does it, and the next one takes over soon after that one has ended.
+// Elects one process for exclusive work when the desktop app and the browser host share a data folder. Another process
+// takes over soon after the holder exits.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { Log } from '../deps.ts'
@@ -10,24 +10,23 @@ import { isGone, thisProgram } from './program.ts'
 type HostKind = 'desktop' | 'browser'
 
 export interface Lease {
-  /** Whether this program holds it now. */
+  /** Whether this process holds the lease. */
   readonly held: boolean
-  /** Who does; null where nobody does just now. Errors: `store.failed`. */
+  /** Null if no process holds the lease. Errors: `store.failed`. */
   holder(): HostKind | null
-  /** Called when this program gets or loses it. */
+  /** Fires when this process acquires or loses the lease. */
   onChange(listener: () => void): () => void
-  /** Leaves it to others at once. */
+  /** Releases the lease immediately. */
   close(): void
 }
 
-/** Asked for, and renewed, so often. Milliseconds. */
 const renewedMs = 15_000
-/** One that was not renewed for so long is free: its program hangs, or its machine slept. */
+/** The lease expires if it is not renewed, for example because its process hangs or the computer sleeps. */
 const longestMs = 60_000
 
 const row = z.object({ program: z.string(), host: z.enum(['desktop', 'browser']), at: z.string() })
 
-/** @param name of what is done, as in `background` */
+/** @param name identifies the work, such as `background` */
 export function lease(
   database: DatabaseSync,
   name: string,
@@ -47,7 +46,7 @@ export function lease(
     return isOver ? null : read
   }
   const take = (): boolean =>
-    inStore('take a lease', () => {
+    inStore('acquire a lease', () => {
       database.exec('BEGIN IMMEDIATE')
       try {
         const other = present()
@@ -70,7 +69,7 @@ export function lease(
       held = take()
     } catch (error) {
       held = false
-      log('warn', 'A lease could not be taken', { name, error: String(error) })
+      log('warn', 'A lease could not be acquired', { name, error: String(error) })
     }
     if (held !== before) for (const listener of listeners) listener()
   }
@@ -84,7 +83,7 @@ export function lease(
 
   return {
     get held() {
-      // After a sleep, another program may have it before this one has asked again.
+      // After a sleep, another process may take the lease before the next renewal runs.
       return held && Date.now() - renewedAt <= longestMs
     },
     holder: () => inStore('read a lease', () => present()?.host ?? null),
@@ -99,7 +98,7 @@ export function lease(
       try {
         database.prepare('DELETE FROM leases WHERE name = ? AND program = ?').run(name, own)
       } catch (error) {
-        log('warn', 'A lease could not be given back', { name, error: String(error) })
+        log('warn', 'A lease could not be released', { name, error: String(error) })
       }
     },
   }

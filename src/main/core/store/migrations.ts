@@ -1,4 +1,4 @@
-// The database's shape, one step a version (PRAGMA user_version). A step that was released is never edited.
+// Schema migrations, one per version (PRAGMA user_version). Never edit a released migration.
 import type { DatabaseSync } from 'node:sqlite'
 
 const steps: readonly string[] = [
@@ -32,7 +32,7 @@ const steps: readonly string[] = [
   ) STRICT;
   CREATE INDEX audit_by_connection ON audit (connection_id, id);
   `,
-  // Secrets belong to more than connections now: to a node's own way, to a machine of a set-up, to a swarm (its unlock key).
+  // Secrets can now also belong to a node connection, a server in a setup, or a swarm (its unlock key).
   `
   CREATE TABLE secrets (
     owner TEXT NOT NULL,
@@ -62,16 +62,15 @@ const steps: readonly string[] = [
     document TEXT NOT NULL
   ) STRICT;
   `,
-  // A locked engine does not say which swarm it is in; the key that is kept for it is found by this.
+  // A locked manager does not report its swarm ID, which is needed to find the saved unlock key.
   `
   CREATE TABLE seen_swarms (
     connection_id TEXT PRIMARY KEY REFERENCES connections (id) ON DELETE CASCADE,
     swarm_id TEXT NOT NULL
   ) STRICT;
   `,
-  // Deploys of stacks from here, by swarm, so that they outlive a connection that is added again. Registries are the
-  // app's own; their passwords are among the secrets (owner `registry:SERVER`). Second tasks are what
-  // a drain adds for its own time, so that the next program knows of them where this one is killed.
+  // Stack revisions are keyed by swarm, so they survive re-adding a connection. Registry passwords are stored in `secrets`
+  // (owner `registry:SERVER`). `second_tasks` records the temporary replicas that a drain adds, for recovery after a crash.
   `
   CREATE TABLE stack_revisions (
     id TEXT PRIMARY KEY,
@@ -107,7 +106,7 @@ const steps: readonly string[] = [
     PRIMARY KEY (connection_id, service_id)
   ) STRICT;
   `,
-  // Operations of several steps while they are taken, so that the next program can tell of those that were cut off.
+  // Multi-step operations in progress, so that the next start can report those that were interrupted.
   `
   CREATE TABLE unfinished_operations (
     id TEXT PRIMARY KEY,
@@ -118,7 +117,7 @@ const steps: readonly string[] = [
     document TEXT NOT NULL
   ) STRICT;
   `,
-  // Which images the tasks of services used, and what registries have for a tag that looks like a version.
+  // Image usage by service, and cached registry lookups of newer version tags.
   `
   CREATE TABLE image_uses (
     swarm_id TEXT NOT NULL,
@@ -133,7 +132,7 @@ const steps: readonly string[] = [
     document TEXT NOT NULL
   ) STRICT;
   `,
-  // Which program does what only one may do, where the desktop and the browser host share the folder.
+  // Leases for exclusive work when the desktop app and the browser host share a data folder.
   `
   CREATE TABLE leases (
     name TEXT PRIMARY KEY,
@@ -142,7 +141,7 @@ const steps: readonly string[] = [
     at TEXT NOT NULL
   ) STRICT;
   `,
-  // What is watched for and who is told, in one document, and what was found.
+  // Alert rules and channels in one document, and the alerts that have fired.
   `
   CREATE TABLE alert_settings (
     id INTEGER PRIMARY KEY CHECK (id = 1),
@@ -159,7 +158,7 @@ const steps: readonly string[] = [
   ) STRICT;
   CREATE INDEX alerts_of_a_cluster ON alerts (connection_id, ended_at);
   `,
-  // Of apps: what was last read from each repository, and their builds with the logs.
+  // Each app's latest commits, and its builds with their logs.
   `
   CREATE TABLE app_commits (
     connection_id TEXT NOT NULL REFERENCES connections (id) ON DELETE CASCADE,
@@ -176,11 +175,11 @@ const steps: readonly string[] = [
   ) STRICT;
   CREATE INDEX builds_of_an_app ON app_builds (connection_id, app);
   `,
-  // When channels were told of an alert, by channel.
+  // When each channel was notified of an alert.
   `ALTER TABLE alerts ADD COLUMN told TEXT NOT NULL DEFAULT '{}';`,
-  // Connections that the user disconnected stay so after a restart.
+  // Connections that the user disconnected stay disconnected after a restart.
   `ALTER TABLE connections ADD COLUMN disconnected INTEGER NOT NULL DEFAULT 0;`,
-  // The desktop seals with the keychain, the browser host with a key file: each has a row of its own for the same secret.
+  // The desktop app encrypts with the keychain and the browser host with a key file, so each needs its own row per secret.
   `
   CREATE TABLE sealed_before AS SELECT owner, hop, sealed FROM secrets;
   DROP TABLE secrets;
@@ -194,7 +193,7 @@ const steps: readonly string[] = [
   INSERT INTO secrets SELECT owner, hop, 'keychain', sealed FROM sealed_before;
   DROP TABLE sealed_before;
   `,
-  // What happened in each swarm, times of which are in milliseconds since 1970; and from when to when it was watched.
+  // Activity history per swarm, and the periods during which it was recorded. Times are epoch milliseconds.
   `
   CREATE TABLE activity (
     swarm_id TEXT NOT NULL,
@@ -225,7 +224,7 @@ const steps: readonly string[] = [
     PRIMARY KEY (swarm_id, since)
   ) STRICT, WITHOUT ROWID;
   `,
-  // How often the network between nodes is tested, the latest result, and tests one after the other that had the same result.
+  // The network test schedule, the latest result, and runs of consecutive tests with the same result.
   `
   CREATE TABLE network_tests (
     connection_id TEXT PRIMARY KEY REFERENCES connections (id) ON DELETE CASCADE,
@@ -242,7 +241,7 @@ const steps: readonly string[] = [
   ) STRICT;
   CREATE INDEX network_runs_of_a_cluster ON network_runs (connection_id, id);
   `,
-  // Rules that run actions by themselves, when each is due next, and what came of their runs.
+  // Automation rules with their next run time, and their run history.
   `
   CREATE TABLE automation_rules (
     id TEXT PRIMARY KEY,
@@ -260,7 +259,7 @@ const steps: readonly string[] = [
   ) STRICT;
   CREATE INDEX automation_runs_of_a_rule ON automation_runs (rule_id, id);
   `,
-  // Where backups are kept, and the manifests that were last seen there.
+  // Backup destinations and their cached manifests.
   `
   CREATE TABLE backup_destinations (
     name TEXT PRIMARY KEY COLLATE NOCASE,
@@ -274,7 +273,7 @@ const steps: readonly string[] = [
     PRIMARY KEY (destination, path)
   ) STRICT, WITHOUT ROWID;
   `,
-  // Whose tokens the browser host lets in, besides the one of its start. `clusters`: ids as JSON; null for all.
+  // Access tokens for the browser host, in addition to its startup token. `clusters` is a JSON list of IDs, or NULL for all.
   `
   CREATE TABLE people (
     id TEXT PRIMARY KEY,
@@ -288,13 +287,13 @@ const steps: readonly string[] = [
     last_used_from TEXT NOT NULL DEFAULT ''
   ) STRICT;
   `,
-  // Clusters in which labels of services make rules.
+  // Clusters in which service labels define automation rules.
   `
   CREATE TABLE automation_labels (
     connection_id TEXT PRIMARY KEY REFERENCES connections (id) ON DELETE CASCADE
   ) STRICT, WITHOUT ROWID;
   `,
-  // Where Swarmdeck runs always, for the desktop: its host name, and how it is reached.
+  // The name and endpoint of the always-on host that the desktop app connects to.
   `
   CREATE TABLE always_on_host (
     id INTEGER PRIMARY KEY CHECK (id = 1),
@@ -302,11 +301,11 @@ const steps: readonly string[] = [
     endpoint TEXT NOT NULL
   ) STRICT;
   `,
-  // The stacks that a token is for, as a JSON list of names; NULL: all.
+  // The stacks that a token can access, as a JSON list of names, or NULL for all.
   `
   ALTER TABLE people ADD COLUMN stacks TEXT;
   `,
-  // Where Git servers reach the webhook of a cluster, and its last delivery about each repository.
+  // Each cluster's Git webhook URL, and the last delivery per repository.
   `
   CREATE TABLE webhooks (
     connection_id TEXT PRIMARY KEY REFERENCES connections (id) ON DELETE CASCADE,
@@ -355,7 +354,7 @@ const steps: readonly string[] = [
 /** The version this release writes. */
 export const schemaVersion = steps.length
 
-/** Brings a database of version `from` to `schemaVersion`, all or nothing. */
+/** Migrates from version `from` to `schemaVersion` in one transaction. */
 export function migrate(database: DatabaseSync, from: number): void {
   if (from === schemaVersion) return
   database.exec('BEGIN IMMEDIATE')

@@ -1,15 +1,13 @@
-// Which run of the program wrote a row, and whether that run still goes on: what is left by one that is gone is for the next.
+// Identifies the Swarmdeck process that wrote a row, so that another process can take over after it exits.
 import { randomUUID } from 'node:crypto'
 
-/** Names this run among all that use the database. */
 export const thisProgram = (): string => `${process.pid} ${randomUUID()}`
 
-/** No operation takes as long: a process of that number is another one by then. */
+/** No operation takes this long. For older rows, assume that the PID has been reused. */
 const longestMs = 24 * 60 * 60_000
 
 /**
- * Whether the run that wrote `program` at `at` is gone.
- * @param own this run's name @param lives whether a process of that number runs
+ * Whether the process that wrote the row has exited. `program` is its instance ID, and `at` is the time of the write.
  */
 export function isGone(
   { program, at }: { readonly program: string; readonly at: string },

@@ -1,4 +1,4 @@
-// The saved connections. The endpoint is kept as JSON and never holds a secret: those are sealed in a table of their own.
+// Endpoints are stored as JSON without their secrets, which are encrypted in a separate table.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -14,15 +14,15 @@ export interface SavedConnection {
   readonly createdAt: string
 }
 
-/** Reads and writes the table `connections`. Every function throws `store.failed` where SQLite does. */
+/** All methods throw `store.failed` on SQLite errors. */
 export interface SavedConnections {
   /** In the order they were added. */
   list(): SavedConnection[]
   insert(connection: SavedConnection): void
   update(connection: SavedConnection): void
-  /** Its sealed secrets go with it. */
+  /** Also deletes the connection's saved secrets. */
   remove(id: string): void
-  /** Ids of those that the user disconnected: they stay so until the user connects them. */
+  /** The IDs of connections that the user disconnected. They do not reconnect automatically. */
   disconnected(): string[]
   setDisconnected(id: string, isDisconnected: boolean): void
 }
@@ -35,7 +35,6 @@ const row = z.object({
   created_at: z.string(),
 })
 
-/** The saved connections of this database. */
 export function savedConnections(database: DatabaseSync): SavedConnections {
   const write = (sql: string, each: SavedConnection): void => {
     database.prepare(sql).run({

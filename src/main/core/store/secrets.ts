@@ -1,5 +1,5 @@
-// Passwords, passphrases and unlock keys, each with whoever it belongs to (`owners`): sealed into the database by the
-// keychain or with a key file, else kept in memory until the program ends. Nothing here is ever logged or sent out of main.
+// Stores passwords, passphrases and unlock keys by owner (see `owners`). They are encrypted in the database with the
+// keychain or a key file, or otherwise held only in memory. Never log them or send them out of the main process.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { hopsOf } from './endpointSecrets.ts'
@@ -10,54 +10,54 @@ import { inStore } from './database.ts'
 
 interface KeptSecret {
   readonly secret: string
-  /** Whether it is in the database, sealed. */
+  /** False if the secret is only in memory. */
   readonly saved: boolean
 }
 
 const row = z.object({ owner: z.string(), hop: z.number(), sealed: z.instanceof(Uint8Array) })
 
-/** Whose secret it is. A connection's is its id. */
+/** Owner keys. A connection's key is its ID. An owner with a single secret stores it as hop 0. */
 export const owners = {
-  /** A node's own way (model/nodeLink.ts). */
+  /** The credentials of a node's custom route (model/nodeLink.ts). */
   node: (connectionId: string, nodeId: string): string => `node:${connectionId}:${nodeId}`,
-  /** A machine of a set-up, or its shared login (null). */
+  /** The credentials of a server in a setup, or the shared credentials if `machineId` is null. */
   setup: (setupId: string, machineId: string | null): string => `setup:${setupId}:${machineId ?? ''}`,
-  /** The unlock key of the swarm that a set-up makes, as hop 0. No machine's id begins with `node:`. */
+  /** The unlock key of the swarm that a setup creates. Server IDs never start with `node:`. */
   setupSwarm: (setupId: string): string => `setup:${setupId}:node:swarm`,
-  /** The password or token of a registry login, as hop 0. */
+  /** A registry password or token. */
   registry: (server: string): string => `registry:${server}`,
-  /** The address of a webhook that is told of alerts, as hop 0. */
+  /** The webhook URL of an alert channel. */
   alertChannel: (channelId: string): string => `alertChannel:${channelId}`,
-  /** Of a Git server, as in `https://github.com`: `USER:TOKEN` as hop 0. */
+  /** `USER:TOKEN` for a Git server such as `https://github.com`. */
   gitServer: (origin: string): string => `git:${origin}`,
-  /** What builds of an app read, as JSON, as hop 0. */
+  /** An app's build secrets, as JSON. */
   app: (connectionId: string, app: string): string => `app:${connectionId}:${app}`,
-  /** What deliveries to a cluster's webhook are signed with, as hop 0. */
+  /** The signing secret of a cluster's webhook. */
   webhook: (connectionId: string): string => `webhook:${connectionId}`,
-  /** The URL of the heartbeat, as hop 0. */
+  /** The heartbeat URL. */
   heartbeat: (heartbeatId: string): string => `heartbeat:${heartbeatId}`,
-  /** Of the login on the always-on host. */
+  /** The credentials for the always-on host. */
   alwaysOn: 'alwaysOn',
-  /** The password of a CIFS share's profile, as hop 0. */
+  /** The password of a CIFS share profile. */
   share: (profileId: string): string => `share:${profileId}`,
-  /** The variables that were given beside a stack's files, as hop 0; digests of its secrets, as hop 1. */
+  /** Hop 0 holds the variables supplied with a stack's files. Hop 1 holds the digests of its secrets. */
   revision: (revisionId: string): string => `revision:${revisionId}`,
-  /** The unlock key of a swarm, as hop 0. */
+  /** A swarm's unlock key. */
   swarm: (swarmId: string): string => `swarm:${swarmId}`,
-  /** Unlock keys that a manager of the swarm may need besides, from hop 0 on. */
+  /** Additional unlock keys that a manager may need, one per hop. */
   swarmBeside: (swarmId: string): string => `swarm:${swarmId}:beside`,
-  /** The unlock key that opens a backup, as hop 0. */
+  /** The unlock key that a swarm backup requires. */
   backup: (backupId: string): string => `backup:${backupId}`,
-  /** The login of a destination of backups, by hop, or its S3 secret key as hop 0. */
+  /** The credentials of a backup destination by hop, or its S3 secret key as hop 0. */
   destination: (name: string): string => `destination:${name}`,
-  /** What encrypts the backups there, as hop 0. */
+  /** The passphrase that encrypts a destination's backups. */
   destinationPassphrase: (name: string): string => `destinationPassphrase:${name}`,
 }
 
-/** Whether the user knows it anyway. An unlock key may open a backup, and a revision may be the only place of its variables. */
+/** Unlock keys and revision variables may exist nowhere else, so the user cannot be asked for them again. */
 const isTyped = (owner: string): boolean => !/^(swarm|backup|revision):|^setup:[^:]*:node:swarm$/.test(owner)
 
-/** Holds the opened secrets of all owners for as long as the program runs. */
+/** Holds all decrypted secrets in memory while Swarmdeck runs. */
 export class Secrets {
   readonly #database: DatabaseSync
   #safe: SecretStore
@@ -71,7 +71,7 @@ export class Secrets {
     this.#log = log
   }
 
-  /** Opens what is sealed. One that the OS no longer opens counts as missing: the user is asked again. */
+  /** Decrypts the saved secrets. A secret that cannot be decrypted counts as missing, so the user is prompted again. */
   async load(): Promise<void> {
     const rows = inStore('read the secrets', () =>
       this.#database
@@ -87,7 +87,7 @@ export class Secrets {
         try {
           secret = await this.#safe.open(sealed)
         } catch (error) {
-          this.#log('warn', 'A saved secret can no longer be opened', { owner, error: String(error) })
+          this.#log('warn', 'A saved secret could not be decrypted', { owner, error: String(error) })
           return
         }
         this.#remember(owner, hop, { secret, saved: true })
@@ -96,7 +96,7 @@ export class Secrets {
     )
   }
 
-  /** Goes on with a keychain that answered late: opens what it sealed, and seals what was typed meanwhile. */
+  /** Switches to a keychain that responded late. Loads its secrets, then saves those entered in the meantime. */
   async adopt(safe: SecretStore): Promise<void> {
     const typed = [...this.#kept].flatMap(([owner, hops]) =>
       [...hops].map(([hop, { secret }]) => ({ owner, hop, secret })),
@@ -106,12 +106,11 @@ export class Secrets {
     for (const { owner, hop, secret } of typed) await this.keep(owner, hop, secret)
   }
 
-  /** Whose secrets were saved with a key that anybody can know, and now last for this session only. */
+  /** Owners whose secrets were saved with a publicly known key and now last only for this session. */
   get unsaved(): readonly string[] {
     return [...this.#unsaved]
   }
 
-  /** As the link wants them. */
   of(owner: string, endpoint: Endpoint): EndpointSecrets {
     const kept = this.#kept.get(owner)
     return {
@@ -120,7 +119,7 @@ export class Secrets {
     }
   }
 
-  /** The names of all owners that begin so and have a secret. */
+  /** Lists the owners that start with `prefix` and have a secret. */
   family(prefix: string): string[] {
     return [...this.#kept]
       .filter(([owner, { size }]) => owner.startsWith(prefix) && size > 0)
@@ -128,7 +127,6 @@ export class Secrets {
       .sort()
   }
 
-  /** One secret; null where none is kept. */
   one(owner: string, hop = 0): string | null {
     return this.#kept.get(owner)?.get(hop)?.secret ?? null
   }
@@ -141,32 +139,32 @@ export class Secrets {
     return this.#safe.persistent
   }
 
-  /** Why secrets are not saved; null where they are. */
+  /** Why secrets are not saved, or null if they are. */
   get reason(): string | null {
     return this.#safe.reason
   }
 
   /**
-   * Keeps a secret: sealed where that lasts, else for this session. What the other host sealed stays: whoever types a password
-   * in the browser need not type it again on the desktop. Errors: `store.failed`.
+   * Saves a secret encrypted if possible, and otherwise for this session only. The other host's copy is preserved, so
+   * entering a password in the browser does not make the desktop app prompt again. Errors: `store.failed`.
    */
   async keep(owner: string, hop: number, secret: string): Promise<void> {
     this.#remember(owner, hop, { secret, saved: false })
     if (!this.#safe.persistent) return
     const sealed = await this.#sealed(owner, secret)
-    // The older one would be used again at the next start.
+    // Otherwise, the outdated secret would be loaded at the next start.
     if (sealed === null) return this.#deleteOwn(owner, hop)
     this.#save(owner, hop, sealed)
     this.#remember(owner, hop, { secret, saved: true })
   }
 
-  /** Keeps those that are given; the others stay as they are. Errors: `store.failed`. */
+  /** Null entries leave the existing secret unchanged. Errors: `store.failed`. */
   async keepAll(owner: string, { hops, sudo = null }: EndpointSecrets): Promise<void> {
     for (const [hop, secret] of [...hops.entries(), [sudoHop, sudo] as const])
       if (secret !== null) await this.keep(owner, hop, secret)
   }
 
-  /** Gives what one owner has to another that has none: as it lies sealed, so also what only the other host can open. */
+  /** Does nothing if `to` has secrets. Copies the encrypted rows, including those that only the other host can decrypt. */
   copy(from: string, to: string): void {
     inStore('copy the secrets', () => {
       const isThere = this.#database.prepare('SELECT 1 FROM secrets WHERE owner = ?').get(to) !== undefined
@@ -185,7 +183,7 @@ export class Secrets {
     )
   }
 
-  /** Those of every owner whose name begins so, as all nodes of a connection; also what only the other host can open. */
+  /** Deletes the secrets of all owners with this prefix, such as a connection's nodes, for both hosts. */
   forgetFamily(prefix: string): void {
     for (const owner of this.#kept.keys()) if (owner.startsWith(prefix)) this.#kept.delete(owner)
     inStore('remove the secrets', () =>
@@ -200,7 +198,7 @@ export class Secrets {
     )
   }
 
-  /** Where the secrets of this owner's endpoint are; `missing` where a password is needed and none is kept. */
+  /** How the endpoint's secrets are stored. `missing` means that a required password is not available. */
   state(owner: string, endpoint: Endpoint): SecretState {
     const kept = this.#kept.get(owner)
     const hops = hopsOf(endpoint)
@@ -210,12 +208,12 @@ export class Secrets {
     return held.every((each) => each.saved) ? 'saved' : 'session'
   }
 
-  /** Drops every opened secret from memory. */
+  /** Clears the decrypted secrets from memory. */
   close(): void {
     this.#kept.clear()
   }
 
-  /** Seals anew what anybody could open. Without a keyring it leaves the database, where it can be typed again. */
+  /** Re-encrypts a weakly encrypted secret. Without a keyring, deletes it from the database if the user can re-enter it. */
   async #strengthen(owner: string, hop: number, secret: string): Promise<void> {
     if (this.#safe.persistent) {
       const sealed = await this.#sealed(owner, secret)
@@ -223,7 +221,7 @@ export class Secrets {
       return
     }
     if (!isTyped(owner)) {
-      this.#log('warn', 'A secret stays saved without a keyring: it may be the only copy', { owner })
+      this.#log('warn', 'A secret remains saved without a keyring because it may be the only copy', { owner })
       return
     }
     this.#deleteOwn(owner, hop)
@@ -231,12 +229,12 @@ export class Secrets {
     this.#unsaved.add(owner)
   }
 
-  /** Null where the OS refuses: it is kept for this session only then. */
+  /** Returns null if encryption fails. */
   async #sealed(owner: string, secret: string): Promise<Uint8Array | null> {
     try {
       return await this.#safe.seal(secret)
     } catch {
-      this.#log('warn', 'A secret could not be sealed; it is kept for this session only', { owner })
+      this.#log('warn', 'A secret could not be encrypted and is available for this session only', { owner })
       return null
     }
   }
@@ -249,7 +247,7 @@ export class Secrets {
     )
   }
 
-  /** Deletes what this program sealed. */
+  /** Deletes only this host's copy. */
   #deleteOwn(owner: string, hop: number): void {
     inStore('remove the secret', () =>
       this.#database

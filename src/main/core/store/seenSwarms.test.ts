@@ -1,4 +1,3 @@
-// The swarm each connection led to, over restarts of the program.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,7 +25,7 @@ const saved = {
   createdAt: '2026-01-01T00:00:00.000Z',
 }
 
-test('is kept, changes with what was seen last, and is forgotten on request', async () => {
+test('persists the latest swarm ID until it is forgotten', async () => {
   const first = await open()
   first.connections.insert(saved)
   expect(first.swarms.of('a')).toBeNull()
@@ -43,7 +42,7 @@ test('is kept, changes with what was seen last, and is forgotten on request', as
   third.close()
 })
 
-test('goes with its connection', async () => {
+test('deletes the swarm ID along with its connection', async () => {
   const first = await open()
   first.connections.insert(saved)
   first.swarms.see('a', 'swarm1')

@@ -1,15 +1,15 @@
-// The swarm each connection led to last. An engine that is locked since its start does not say which swarm it is in, and
-// the kept unlock key is found by it.
+// Records the last known swarm ID of each connection. A locked manager does not report its swarm ID, which is needed to
+// find the saved unlock key.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { inStore } from './database.ts'
 
 export interface SeenSwarms {
-  /** Null where this connection never led to a manager. */
+  /** Null if the connection has never reached a manager. */
   of(connectionId: string): string | null
-  /** Writes only what is new. Errors: `store.failed`; it is known until the program ends all the same. */
+  /** Writes only changes. Errors: `store.failed`, in which case the ID is still cached in memory. */
   see(connectionId: string, swarmId: string): void
-  /** It leads elsewhere from now on. Errors: `store.failed`. */
+  /** Call this when the connection's target changes. Errors: `store.failed`. */
   forget(connectionId: string): void
 }
 

@@ -1,4 +1,4 @@
-// The store on a real file: what it keeps, what it refuses, and that no secret lies open in it.
+// Uses a real database file.
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -49,7 +49,7 @@ const saved = {
   createdAt: '2026-01-01T00:00:00.000Z',
 }
 
-test('keeps a connection and its sealed secret over a restart', async () => {
+test('persists a connection and its encrypted secret across restarts', async () => {
   const first = await open()
   first.connections.insert(saved)
   await first.secrets.keep('a', 0, 'correct horse')
@@ -62,7 +62,7 @@ test('keeps a connection and its sealed secret over a restart', async () => {
   second.close()
 })
 
-test('keeps the password for sudo beside that of the login, and for no other machine or login', async () => {
+test('stores the sudo password separately and does not reuse it for another host or user', async () => {
   const store = await open()
   const { endpoint: bare, ...given } = splitEndpoint({ ...saved.endpoint, sudoPassword: 'battery staple' })
   expect(JSON.stringify(bare)).not.toContain('sudo')
@@ -76,7 +76,7 @@ test('keeps the password for sudo beside that of the login, and for no other mac
   expect(strangersOn(saved.endpoint, here)).toEqual([sudoHop])
 })
 
-test('keeps a secret for the session only where nothing protects it, and writes it nowhere', async () => {
+test('holds a secret only in memory if encryption is unavailable', async () => {
   const store = await open(forgetful)
   store.connections.insert(saved)
   expect(store.secrets.state('a', saved.endpoint)).toBe('missing')
@@ -91,7 +91,7 @@ test('keeps a secret for the session only where nothing protects it, and writes 
   again.close()
 })
 
-test('removing a connection removes its sealed secret with it', async () => {
+test('removing a connection deletes its saved secret', async () => {
   const store = await open()
   store.connections.insert(saved)
   await store.secrets.keep('a', 0, 'x')
@@ -109,7 +109,7 @@ const owners = (): unknown[] => {
   return rows.map(({ owner }) => owner)
 }
 
-test('forgets a family’s secrets also where another program sealed them, and no other family’s', async () => {
+test('deletes secrets by literal prefix, including those saved by the other host', async () => {
   const desktop = await open()
   for (const owner of ['setup:a_1:m1', 'setup:a_1:', 'setup:a%1:m1', 'setup:ab1:m1'])
     await desktop.secrets.keep(owner, 0, 'x')
@@ -120,7 +120,7 @@ test('forgets a family’s secrets also where another program sealed them, and n
   expect(owners()).toEqual(['setup:a%1:m1', 'setup:ab1:m1'])
 })
 
-test('a password typed in the browser host leaves the one that the desktop sealed', async () => {
+test('a password entered in the browser host does not replace the desktop’s copy', async () => {
   const desktop = await open()
   await desktop.secrets.keep('c1', 0, 'swarm')
   desktop.close()
@@ -130,7 +130,7 @@ test('a password typed in the browser host leaves the one that the desktop seale
   expect(owners()).toEqual(['c1'])
 })
 
-test('a secret that the OS refuses to seal takes the place of an older one', async () => {
+test('a secret that cannot be encrypted still replaces the older secret', async () => {
   const desktop = await open()
   await desktop.secrets.keep('swarm:s2', 0, 'old key')
   desktop.close()
@@ -144,7 +144,7 @@ test('a secret that the OS refuses to seal takes the place of an older one', asy
   expect(owners()).toEqual([])
 })
 
-test('copies a sealed secret to another owner that has none, also where it cannot be opened here', async () => {
+test('copies a secret only to an owner without one, even if it cannot be decrypted', async () => {
   const desktop = await open()
   await desktop.secrets.keep('swarm:s1', 0, 'key')
   await desktop.secrets.keep('backup:old', 0, 'key before')
@@ -167,7 +167,7 @@ test.skipIf(isWindows)('is readable by this account only', async () => {
   store.close()
 })
 
-test('refuses a database of a newer release and leaves it as it is', async () => {
+test('rejects a database from a newer release without modifying it', async () => {
   const store = await open()
   store.connections.insert(saved)
   store.close()
@@ -182,7 +182,7 @@ test('refuses a database of a newer release and leaves it as it is', async () =>
   expect(readFileSync(path).equals(before)).toBe(true)
 })
 
-test('refuses a damaged database and leaves it as it is', async () => {
+test('rejects a corrupt database without modifying it', async () => {
   ;(await open()).close()
   const path = join(folder, 'swarmdeck.db')
   writeFileSync(path, 'this was a database once, long enough to be more than a header '.repeat(100))
@@ -191,7 +191,7 @@ test('refuses a damaged database and leaves it as it is', async () => {
   expect(readFileSync(path).equals(before)).toBe(true)
 })
 
-test('the audit log answers newest first, by connection, page by page', async () => {
+test('the audit log lists entries newest first, with filtering and paging', async () => {
   const store = await open()
   const entry = {
     connectionId: 'a',
@@ -220,7 +220,7 @@ test('the audit log answers newest first, by connection, page by page', async ()
   again.close()
 })
 
-test('is shared by two programs at once, a writer waiting for the other', async () => {
+test('can be shared by two processes, with a busy timeout for writers', async () => {
   const desktop = await open()
   const browser = await open(forgetful)
   desktop.connections.insert(saved)

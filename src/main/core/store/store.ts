@@ -1,4 +1,4 @@
-// Everything Swarmdeck keeps between runs, in one SQLite file of the data folder.
+// Swarmdeck's persistent state, in one SQLite file in the data folder.
 import type { DatabaseSync } from 'node:sqlite'
 import type { Log, SecretStore } from '../deps.ts'
 import { auditLog, type AuditLog } from './auditLog.ts'
@@ -12,12 +12,12 @@ export interface Store {
   readonly secrets: Secrets
   readonly audit: AuditLog
   readonly swarms: SeenSwarms
-  /** For the tables that rooms of their own keep: node links and set-ups. */
+  /** For modules that manage their own tables, such as node connections and setups. */
   readonly database: DatabaseSync
   close(): void
 }
 
-/** Opens the store of `dataDir` and unseals its secrets. Errors: `store.failed`; nothing is overwritten then. */
+/** Opens the database and decrypts its secrets. Errors: `store.failed`, in which case nothing is overwritten. */
 export async function openStore(deps: { dataDir: string; secrets: SecretStore; log: Log }): Promise<Store> {
   const database = openDatabase(deps.dataDir)
   const secrets = new Secrets(database, deps.secrets, deps.log)

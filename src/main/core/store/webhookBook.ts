@@ -1,14 +1,14 @@
-// The webhook of each cluster, without its secret: where it is reached, and the last delivery about each repository.
+// Stores each cluster's webhook URL and the last delivery per repository. The signing secret is stored separately.
 import type { DatabaseSync } from 'node:sqlite'
 import { webhookDelivery, type WebhookDelivery } from '../../../shared/model/webhook.ts'
 import { inStore } from './database.ts'
 
-/** All throw `store.failed` where SQLite does. */
+/** All methods throw `store.failed` on SQLite errors. */
 export interface WebhookBook {
-  /** Empty where none was set. */
+  /** Empty if not set. */
   address(connectionId: string): string
   setAddress(connectionId: string, address: string): void
-  /** Newest first. `repository` is empty for the last one that was refused or ignored. */
+  /** Newest first. `repository` is empty for the last rejected or ignored delivery. */
   deliveries(connectionId: string): Array<{ readonly repository: string; readonly delivery: WebhookDelivery }>
   addDelivery(connectionId: string, repository: string, delivery: WebhookDelivery): void
   forgetDeliveries(connectionId: string): void
@@ -40,13 +40,13 @@ export const webhookBook = (database: DatabaseSync): WebhookBook => ({
         })),
     ),
   addDelivery: (connectionId, repository, delivery) =>
-    inStore('save a delivery of a webhook', () => {
+    inStore('save a webhook delivery', () => {
       database
         .prepare('INSERT OR REPLACE INTO webhook_deliveries VALUES (?, ?, ?)')
         .run(connectionId, repository, JSON.stringify(delivery))
     }),
   forgetDeliveries: (connectionId) =>
-    inStore('forget the deliveries of a webhook', () => {
+    inStore('delete the webhook deliveries', () => {
       database.prepare('DELETE FROM webhook_deliveries WHERE connection_id = ?').run(connectionId)
     }),
 })

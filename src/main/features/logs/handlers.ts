@@ -1,4 +1,4 @@
-// Output of services and tasks. It goes on over a lost link, so it asks for the engine anew each time it needs one.
+// Log streams survive reconnects, so they look up the engine each time they need it.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { readLogs } from '../../core/logs/logs.ts'

@@ -1,4 +1,3 @@
-// Terminals in tasks and on nodes.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Terminals } from './terminals.ts'
 

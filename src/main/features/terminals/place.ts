@@ -1,4 +1,4 @@
-// Where a shell runs: in a container, or on a machine. Both start it with a terminal and run short scripts beside it.
+// Terminal backends for containers and nodes. Each starts a shell with a TTY and runs helper scripts to manage it.
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -16,37 +16,36 @@ import {
   type ShellFacts,
 } from './shellScripts.ts'
 
-/** A shell under way. */
 export interface Pty {
-  /** Emits `silent` with true when its node does not answer, and with false when it does again. */
+  /** Emits `silent` with true when the node stops responding, and with false when it recovers. */
   readonly stream: Duplex
   resize(size: TerminalSize, shell: ShellFacts): Promise<void>
-  /** Its status; null where a signal ended it, or nobody knows. Rejects with `link.lost` where the link broke before. */
+  /** The exit code, or null if it is unknown or a signal stopped the shell. Rejects with `link.lost` on a disconnect. */
   readonly ended: Promise<number | null>
-  /** Of a program that does not introduce itself. */
+  /** Set for a program that was started directly and sends no handshake. */
   readonly facts?: ShellFacts
-  /** Lets go of it here; over there it may go on. */
+  /** Closes the local end. The remote process may keep running. */
   close(): void
 }
 
 export interface Place {
-  /** @param mark what the shell introduces itself with @param shell empty: the best one there */
+  /** @param mark a token that the shell returns in its handshake @param shell empty selects the best available shell */
   start(mark: string, shell: string, size: TerminalSize, signal: AbortSignal): Promise<Pty>
-  /** Starts a program with its arguments, also where there is no shell. Absent where only shells are started. */
+  /** Starts a program directly, which works in images without a shell. Not supported on nodes. */
   startProgram?(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<Pty>
-  /** The program in the foreground; null where the shell waits for a command. */
+  /** The foreground program, or null if the shell is at its prompt. */
   program(shell: ShellFacts, signal: AbortSignal): Promise<string | null>
-  /** Whether anything runs in the shell, also in the background. */
+  /** Whether the shell has any foreground or background job. */
   isBusy(shell: ShellFacts, signal: AbortSignal): Promise<boolean>
-  /** Ends the shell, and what runs in it. */
+  /** Terminates the shell and its jobs. */
   hangUp(shell: ShellFacts, signal: AbortSignal): Promise<void>
-  /** What becomes of the shell when its link breaks, for the user. */
+  /** Explains to the user what happens to the shell after a disconnect. */
   readonly afterLoss: string
 }
 
 export type ReachHost = (signal: AbortSignal) => Promise<Host>
 
-/** Of a container on the machine that `reach` leads to. @param user empty: the container's default */
+/** @param user empty selects the container's default user */
 export function containerPlace(reach: ReachHost, container: string, user: string, name: string): Place {
   const engineOf = async (signal: AbortSignal): Promise<Engine> => (await reach(signal)).engine(signal)
   const asUser = user === '' ? {} : { User: user }
@@ -66,9 +65,9 @@ export function containerPlace(reach: ReachHost, container: string, user: string
       if (engine.hasRoom?.() === false)
         throw new AppError(
           'terminal.tooMany',
-          'Enough terminals are open over this link: the SSH server there allows a limited number of sessions.',
+          'Too many terminals are open on this connection. The node’s SSH server limits the number of sessions.',
           {
-            hint: 'Close another terminal on this node, or allow stream-local forwarding in sshd_config there: it has no such limit.',
+            hint: 'Close another terminal on this node, or allow stream-local forwarding in its sshd_config, which has no such limit.',
           },
         )
       const exec = await engine.docker.getContainer(container).exec({
@@ -85,7 +84,7 @@ export function containerPlace(reach: ReachHost, container: string, user: string
       const resize = async ({ cols, rows }: TerminalSize): Promise<void> => {
         await exec.resize({ w: cols, h: rows })
       }
-      // The script sets the size too, where there is an stty.
+      // The start script also sets the size if stty is available.
       await resize(size).catch(() => {})
       const { id } = exec
       return { id, stream, resize, ended: endOf(stream, engine, id), close: () => stream.destroy() }
@@ -93,7 +92,7 @@ export function containerPlace(reach: ReachHost, container: string, user: string
       throw toAppError(error, name)
     }
   }
-  /** Without a shell in the container, its node ends the program. */
+  /** The container may have no shell, so the signal is sent from the node. */
   const hangUpFromNode = async (exec: string, signal: AbortSignal): Promise<void> => {
     const host = await reach(signal)
     const said = await inspectExec(await host.engine(signal), exec, signal)
@@ -115,22 +114,21 @@ export function containerPlace(reach: ReachHost, container: string, user: string
       else await hangUpFromNode(shell.exec, signal)
     },
     afterLoss:
-      'What ran here goes on in the container, but Docker cannot show it in a terminal again. Open a new one to look.',
+      'Your commands are still running in the container, but Docker cannot reattach to them. Open a new terminal to check on them.',
   }
 }
 
 const sizeMs = 10_000
-/** How long the engine may take to say how an exec ended, milliseconds. */
 const inspectMs = 5_000
 
-/** A link that breaks looks like the end of the shell: only the engine knows which it was. GET /exec/ID/json */
+/** A lost connection looks like a shell exit, so this checks with Docker: GET /exec/ID/json. */
 async function endOf(stream: Duplex, engine: Engine, id: string): Promise<number | null> {
   await new Promise<void>((resolve) => {
     for (const event of ['end', 'close', 'error']) stream.once(event, () => resolve())
   })
   stream.destroy()
   const lost = (cause?: unknown): AppError =>
-    new AppError('link.lost', 'The link to the node broke.', { cause })
+    new AppError('link.lost', 'The connection to the node was lost.', { cause })
   try {
     const { Running: isRunning, ExitCode: code } = await inspectExec(
       engine,
@@ -139,7 +137,7 @@ async function endOf(stream: Duplex, engine: Engine, id: string): Promise<number
     )
     if (!isRunning) return code
   } catch (error) {
-    // The engine forgets it with its container.
+    // Docker removes an exec along with its container.
     if (error instanceof AppError && error.code === 'engine.notFound') return null
     throw lost(error)
   }
@@ -149,7 +147,7 @@ async function endOf(stream: Duplex, engine: Engine, id: string): Promise<number
 const execRecord = z.object({
   Running: z.boolean().catch(false),
   ExitCode: z.number().nullable().catch(null),
-  /** As its node counts processes. */
+  /** In the node's PID namespace. */
   Pid: z.number().int().catch(0),
 })
 
@@ -158,7 +156,7 @@ export const inspectExec = async (engine: Engine, id: string, signal: AbortSigna
     await engineRequest(engine, { method: 'GET', path: `/exec/${id}/json`, about: 'the terminal' }, signal),
   )
 
-/** What came on stdout: each piece has a head of 8 bytes with its stream and length. */
+/** Extracts stdout from a multiplexed stream. Each frame has an 8-byte header with its stream and length. */
 async function textOf(stream: AsyncIterable<unknown>): Promise<string> {
   const pieces: Buffer[] = []
   for await (const piece of stream) if (Buffer.isBuffer(piece)) pieces.push(piece)
@@ -172,7 +170,7 @@ async function textOf(stream: AsyncIterable<unknown>): Promise<string> {
   return text
 }
 
-/** The machine that `reach` leads to, as the login of its link and with that one's own shell. */
+/** Opens the login shell of the connection's user on the node. */
 export function machinePlace(reach: ReachHost): Place {
   const run = async (script: string, signal: AbortSignal): Promise<string> =>
     (await (await reach(signal)).shell(signal)).run(script, { signal }).then(({ stdout }) => stdout)
@@ -192,6 +190,6 @@ export function machinePlace(reach: ReachHost): Place {
     program: async (shell, signal) => (await run(programScript(shell), signal)).trim() || null,
     isBusy: async (shell, signal) => (await run(busyScript(shell), signal)) !== '',
     hangUp: async (shell, signal) => void (await run(hangUpScript(shell), signal)),
-    afterLoss: 'The SSH server there ends what ran here, unless it was started with nohup, tmux or screen.',
+    afterLoss: 'The SSH server stops your commands unless they were started with nohup, tmux or screen.',
   }
 }

@@ -1,4 +1,4 @@
-// A connection that breaks under a command is never taken for its end.
+// A lost connection must never be mistaken for the end of a command.
 import { Readable } from 'node:stream'
 import { expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'

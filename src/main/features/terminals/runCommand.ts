@@ -41,7 +41,7 @@ interface StartedCommand extends CommandOptions {
   readonly mark: string
 }
 
-/** The outer shell stays, so that the mark can still be read after the line has changed its user or its environment. */
+/** The outer shell keeps the marker variable readable even if the command changes its user or environment. */
 const argumentsOf = (command: ExecAction['command']): readonly string[] =>
   typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command
 
@@ -51,7 +51,7 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
   const preparing = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
   const engine = await (await reach(preparing)).engine(preparing)
   if (engine.hasRoom?.() === false)
-    throw new AppError('terminal.tooMany', 'The SSH server of the node allows no more sessions.')
+    throw new AppError('terminal.tooMany', 'The node’s SSH server has reached its session limit.')
   const mark = randomBytes(12).toString('hex')
   const body = {
     AttachStdout: true,
@@ -91,7 +91,7 @@ async function waitForEnd(
     interrupt.addEventListener('abort', () => resolve(false), { once: true, signal: detach }),
   )
   if (await Promise.race([readOutput(engine, started, detach), interrupted])) {
-    // A broken connection can look like the end of the output. The same connection answers only if it was not.
+    // A lost connection can look like the end of the output. A response on the same connection rules that out.
     const exitCode = await pollExitCode(engine, started.execId).catch(() => null)
     if (exitCode !== null) return { kind: 'exited', exitCode }
   }

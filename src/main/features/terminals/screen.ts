@@ -1,17 +1,16 @@
-// What a terminal shows, with its scrollback: kept in the program, so that a page that opens later sees all of it.
+// A headless terminal that holds the screen and scrollback in the main process, so that a client can attach later.
 import { SerializeAddon } from '@xterm/addon-serialize/lib/addon-serialize.mjs'
 import { Terminal } from '@xterm/headless/lib-headless/xterm-headless.mjs'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Lines above the screen. */
 const scrollback = 5000
-/** A reader with more waiting, in UTF-16 units, gets the screen anew instead: nobody reads that fast. */
+/** A reader that falls further behind, in UTF-16 code units, receives a new snapshot instead. */
 const mostWaiting = 512 * 1024
 
-/** Several pieces may be on their way: small ones, so that a key pressed during a flood of output soon shows. */
+/** Several chunks can be in flight. Small chunks keep typing responsive during heavy output. */
 const piece = 16 * 1024
-/** A reader who cannot follow gets the screen so often, milliseconds: reading it takes a while. */
+/** Serializing the screen is expensive, so snapshots for slow readers are throttled. */
 const screenEveryMs = 250
 
 export type ScreenItem =
@@ -29,7 +28,7 @@ export class Screen {
   readonly #serializer = new SerializeAddon()
   readonly #readers = new Set<Reader>()
 
-  /** @param onAnswer gets what a terminal answers by itself to programs that ask it, as for the place of the cursor */
+  /** @param onResponse receives the terminal's automatic replies, such as cursor position reports */
   constructor({ cols, rows }: TerminalSize, onAnswer: (text: string) => void) {
     this.#terminal = new Terminal({ cols, rows, scrollback, allowProposedApi: true })
     this.#terminal.loadAddon(this.#serializer)
@@ -40,7 +39,7 @@ export class Screen {
     return { cols: this.#terminal.cols, rows: this.#terminal.rows }
   }
 
-  /** Hears a private sequence (OSC) that is never shown. */
+  /** Handles a private OSC escape sequence without displaying it. */
   onSequence(number: number, listener: (text: string) => void): void {
     this.#terminal.parser.registerOscHandler(number, (text) => {
       listener(text)
@@ -48,7 +47,7 @@ export class Screen {
     })
   }
 
-  /** Resolves once it is drawn; readers get it at once. */
+  /** Readers receive the text immediately. Resolves once the headless terminal has processed it. */
   write(text: string): Promise<void> {
     for (const reader of this.#readers) {
       if (reader.needsScreen) continue
@@ -63,7 +62,7 @@ export class Screen {
     this.#terminal.resize(cols, rows)
   }
 
-  /** The whole screen, then what is written after it, until `signal` aborts. */
+  /** Yields a snapshot and then all later output, until `signal` aborts. */
   async *read(signal: AbortSignal): AsyncGenerator<ScreenItem> {
     const reader: Reader = { waiting: '', needsScreen: true, wake: () => {} }
     const stop = (): void => reader.wake()
@@ -73,7 +72,7 @@ export class Screen {
       for (let isFirst = true; !signal.aborted; isFirst = false) {
         if (reader.needsScreen) {
           if (!isFirst) await pause(screenEveryMs, signal)
-          // What is written from now on is drawn after this, so it follows.
+          // Later writes are processed after the snapshot, so they are sent as output.
           reader.needsScreen = false
           reader.waiting = ''
           yield await this.#whole()
@@ -97,7 +96,7 @@ export class Screen {
     this.#terminal.dispose()
   }
 
-  /** As it is between two pieces of output: read within the callback, because the next piece is drawn right after it. */
+  /** Must serialize inside the callback, because xterm processes the next chunk right after it. */
   #whole(): Promise<ScreenItem> {
     return new Promise((resolve) => {
       this.#terminal.write('', () =>

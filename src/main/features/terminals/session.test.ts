@@ -1,4 +1,3 @@
-// A session with a real shell of this machine, and with one whose link breaks.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,7 +16,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const events = { changed: () => {}, began: () => {}, over: () => {}, lifetime: new AbortController().signal }
 const size = { cols: 80, rows: 24 }
 
-/** Follows what it shows. */
+/** Returns a getter for the session's output so far. */
 function watch(session: Session): () => string {
   let text = ''
   void (async () => {
@@ -28,32 +27,35 @@ function watch(session: Session): () => string {
   return () => text
 }
 
-test.runIf(process.platform === 'linux')('a shell with a terminal: size, program, hang up', async () => {
-  const host = openHost(localDeps(folder))(
-    endpoint.parse({ kind: 'local', socket: join(folder, 'none.sock') }),
-    { hops: [] },
-  )
-  const session = new Session('here', size, events)
-  const text = watch(session)
-  void session.start(
-    machinePlace(async () => host),
-    '',
-  )
-  await vi.waitFor(() => expect(session.state).toEqual({ state: 'running' }), 10_000)
-  await session.write('stty size\r')
-  await vi.waitFor(() => expect(text()).toContain('24 80'), 10_000)
-  await session.resize({ cols: 100, rows: 30 })
-  await session.write('stty size\r')
-  await vi.waitFor(() => expect(text()).toContain('30 100'), 10_000)
-  expect(await session.program()).toBeNull()
-  await session.write('sleep 987\r')
-  await vi.waitFor(async () => expect(await session.program()).toBe('sleep'), 10_000)
-  const pid = Number(session.shell?.pid)
-  expect(() => process.kill(pid, 0)).not.toThrow()
-  await session.close()
-  await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
-  await host.close()
-})
+test.runIf(process.platform === 'linux')(
+  'resizes a real shell, reports its foreground program and terminates it',
+  async () => {
+    const host = openHost(localDeps(folder))(
+      endpoint.parse({ kind: 'local', socket: join(folder, 'none.sock') }),
+      { hops: [] },
+    )
+    const session = new Session('here', size, events)
+    const text = watch(session)
+    void session.start(
+      machinePlace(async () => host),
+      '',
+    )
+    await vi.waitFor(() => expect(session.state).toEqual({ state: 'running' }), 10_000)
+    await session.write('stty size\r')
+    await vi.waitFor(() => expect(text()).toContain('24 80'), 10_000)
+    await session.resize({ cols: 100, rows: 30 })
+    await session.write('stty size\r')
+    await vi.waitFor(() => expect(text()).toContain('30 100'), 10_000)
+    expect(await session.program()).toBeNull()
+    await session.write('sleep 987\r')
+    await vi.waitFor(async () => expect(await session.program()).toBe('sleep'), 10_000)
+    const pid = Number(session.shell?.pid)
+    expect(() => process.kill(pid, 0)).not.toThrow()
+    await session.close()
+    await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
+    await host.close()
+  },
+)
 
 const noPlace: Pick<Place, 'program' | 'isBusy' | 'hangUp' | 'afterLoss'> = {
   program: async () => null,
@@ -62,7 +64,7 @@ const noPlace: Pick<Place, 'program' | 'isBusy' | 'hangUp' | 'afterLoss'> = {
   afterLoss: 'It goes on there.',
 }
 
-test('tells that its node is silent, keeps its text when the link breaks, and ends the shell left behind once nothing runs in it', async () => {
+test('reports an unresponsive node, keeps the output after a disconnect, and terminates the orphaned shell once it is idle', async () => {
   const broken = Promise.withResolvers<number | null>()
   const stream = new PassThrough()
   const hangUp = vi.fn<Place['hangUp']>(async () => {})
@@ -101,7 +103,7 @@ test('tells that its node is silent, keeps its text when the link breaks, and en
   expect(hangUp).toHaveBeenCalledWith(expect.objectContaining({ pid: '12', since: '34' }), expect.anything())
 })
 
-test('gives a shell what was typed while it started, and a later one nothing that was meant for one that failed', async () => {
+test('buffers input during startup and discards it if the start fails', async () => {
   const stream = new PassThrough()
   let isReachable = false
   const start = async (): Promise<Pty> => {
@@ -118,13 +120,13 @@ test('gives a shell what was typed while it started, and a later one nothing tha
   isReachable = true
   void session.start(place, '')
   for (const key of 'date') await session.write(key)
-  // The stream gives back what it gets.
+  // The fake stream echoes its input.
   await vi.waitFor(() => expect(text()).toContain('date'))
   expect(text()).not.toContain('rm')
   await session.close()
 })
 
-test('ends a shell that was closed before it said which it is', async () => {
+test('terminates a shell that was closed before its handshake', async () => {
   const stream = new PassThrough()
   let mark = ''
   const hangUp = vi.fn<Place['hangUp']>(async () => {})

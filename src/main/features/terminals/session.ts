@@ -1,4 +1,4 @@
-// One terminal: its screen, and the shell that runs in it now. The shell may end, and another begin below what it left.
+// A terminal session: its screen and current shell. A restarted shell continues below the previous output.
 import { randomBytes } from 'node:crypto'
 import { StringDecoder } from 'node:string_decoder'
 import { AppError } from '../../../shared/errors.ts'
@@ -11,26 +11,24 @@ import { Screen, type ScreenItem } from './screen.ts'
 import { readIntroduction, type ShellFacts } from './shellScripts.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Output that waits to be drawn, in UTF-16 units, before the far side is held back. */
+/** The remote stream is paused when more UTF-16 code units than this are waiting to be rendered. */
 const mostUndrawn = 256 * 1024
-/** Enough of what came instead of a shell to say why. */
+/** The amount of output to capture for explaining a failed start. */
 const mostSaid = 2000
-/** How long a short script beside the shell may take, milliseconds. */
 const askMs = 5_000
-/** A shell that was left behind is ended once its node answers: tried after so many milliseconds each. */
+/** Delays between attempts to terminate an orphaned shell on an unreachable node. */
 const tidyAfterMs = [2_000, 10_000, 30_000, 60_000, 300_000, 900_000, 3_600_000]
 
-/** Ends the modes that a program may have left the terminal in, and leaves a line between two shells. */
+/** Resets any terminal modes that the previous program left on, and starts a new line. */
 const fresh = '\x1b[?1047l\x1b[!p\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?2004l\x1b[0m\r\n'
 
 export interface SessionEvents {
   /** After each change of `state` or `shell`. */
   changed(): void
-  /** A shell began. */
   began(shell: ShellFacts): void
-  /** The one that began is over, or none did: `error` says why. */
+  /** Called when the shell exits or fails to start. */
   over(error: AppError | null): void
-  /** Aborts when the program ends: nothing is tried after that. */
+  /** Aborts at shutdown, which stops all retries. */
   readonly lifetime: AbortSignal
 }
 
@@ -50,11 +48,11 @@ export class Session {
   readonly #events: SessionEvents
   readonly #closed = new AbortController()
   #run: Run | null = null
-  /** What the present shell introduces itself with. */
+  /** The token that the current shell must return in its handshake. */
   #mark = ''
-  /** The image has no shell: what is asked for is started by itself. */
+  /** If the image has no shell, the requested program is started directly. */
   #isBare = false
-  /** Typed before the shell could take it. */
+  /** Input typed before the shell was ready. */
   #early = ''
 
   constructor(name: string, size: TerminalSize, events: SessionEvents) {
@@ -64,7 +62,7 @@ export class Session {
     this.#screen.onSequence(shellIntroduction, (text) => this.#introduced(text))
   }
 
-  /** What is known of the shell that runs, or ran last. */
+  /** The current or most recent shell. */
   get shell(): ShellFacts | null {
     return this.#run?.shell ?? null
   }
@@ -73,7 +71,7 @@ export class Session {
     return this.#screen.read(AbortSignal.any([signal, this.#closed.signal]))
   }
 
-  /** Starts a shell; one that runs is ended. Resolves when it is over. */
+  /** Starts a shell, replacing the current one. Resolves when the new shell exits. */
   async start(place: Place, shell: string): Promise<void> {
     const before = this.#run
     if (before !== null) {
@@ -108,7 +106,7 @@ export class Session {
       this.#events.over(null)
     } catch (thrown) {
       if (this.#run !== run || run.stop.signal.aborted) return
-      // Typed into nothing: sent to a later shell, it would surprise.
+      // Input meant for this shell must not run in a later one.
       this.#early = ''
       const error = lossOr(toAppError(thrown, this.#name), run)
       this.#isBare ||= error.code === 'terminal.noShell'
@@ -118,7 +116,7 @@ export class Session {
     }
   }
 
-  /** Resolves once it may be given more. */
+  /** Resolves when the stream can accept more input. */
   async write(text: string): Promise<void> {
     const stream = this.#run?.pty?.stream
     if (this.state.state === 'starting' && stream === undefined) this.#early += text
@@ -133,17 +131,17 @@ export class Session {
     if (size.cols === cols && size.rows === rows) return
     this.#screen.resize(size)
     const { pty, shell } = this.#run ?? {}
-    // One that ends in this moment needs no size.
+    // Resizing fails harmlessly if the shell is exiting.
     if (pty && shell && this.state.state === 'running') await pty.resize(size, shell).catch(() => {})
   }
 
-  /** What runs in the foreground; null where nothing does, or nobody can tell. */
+  /** The foreground program, or null if there is none or it is unknown. */
   async program(): Promise<string | null> {
     if (this.state.state !== 'running' || !this.#run?.shell) return null
     return this.#run.place.program(this.#run.shell, AbortSignal.timeout(askMs)).catch(() => null)
   }
 
-  /** Ends the shell and keeps what it showed. Resolves once it is told, or cannot be. */
+  /** Terminates the shell but keeps its output. Resolves once the signal is sent or sending fails. */
   async hangUp(): Promise<void> {
     const run = this.#run
     if (run === null || (this.state.state !== 'running' && this.state.state !== 'starting')) return
@@ -164,7 +162,7 @@ export class Session {
     const { place, stop, pty } = run
     stop.abort(new AppError('cancelled', 'The terminal was closed.'))
     const isOver = this.state.state === 'ended' || this.state.state === 'failed'
-    // Letting go alone leaves a shell running in its container, also one that has not said yet which it is.
+    // Closing the stream would leave the shell running in its container, so wait for the handshake to learn its PID.
     if (run.shell === null && pty !== null && !isOver) {
       const isKnown = new Promise<void>((resolve) => {
         run.onShell = resolve
@@ -177,7 +175,7 @@ export class Session {
     pty?.close()
   }
 
-  /** @param onlyIdle leaves one alone in which something runs, and looks again later */
+  /** @param onlyIdle postpones the cleanup while the shell has running jobs */
   async #tidy(place: Place, shell: ShellFacts, onlyIdle: boolean): Promise<void> {
     let isBusy = false
     for (let tries = 0; tries < tidyAfterMs.length || isBusy; tries += 1) {
@@ -189,7 +187,7 @@ export class Session {
         await place.hangUp(shell, AbortSignal.timeout(askMs))
         return
       } catch (error) {
-        // The container went, and the shell with it.
+        // The container was removed, along with the shell.
         if (error instanceof AppError && error.code === 'engine.notFound') return
       }
     }
@@ -244,14 +242,14 @@ function wordsOf(line: string): readonly string[] {
   return read.words
 }
 
-/** A link that broke does not come back to its terminal: says what became of the shell. */
+/** A terminal cannot reattach after a disconnect, so the error explains what happened to the shell. */
 function lossOr(error: AppError, { shell, place }: Run): AppError {
   if (error.code !== 'link.lost') return error
   const hint = shell === null ? 'No shell had started yet.' : place.afterLoss
   return new AppError('link.lost', error.message, { hint, cause: error })
 }
 
-/** What came in the place of a shell: the engine's own words. */
+/** Builds an error from the output that arrived instead of a handshake. */
 function noShell(name: string, said: string): AppError {
   const words = said.replace(/\s+/g, ' ').trim()
   if (
@@ -261,5 +259,5 @@ function noShell(name: string, said: string): AppError {
     return new AppError('terminal.noShell', `The image of ${name} has no shell.`, {
       details: { said: words },
     })
-  return new AppError('engine.invalid', `${name}: no shell started. ${words}`.trim())
+  return new AppError('engine.invalid', `Could not start a shell in ${name}. ${words}`.trim())
 }

@@ -1,30 +1,30 @@
-// The scripts behind a terminal: they start the shell, tell what runs in it, and end it. POSIX sh, also in the smallest
-// container. The first one is a single line without a single quote or `!`, because it passes through the login's own shell.
+// Scripts that start, inspect and stop a terminal's shell. They use only POSIX sh, so they work in minimal containers.
+// The start script passes through the user's login shell, so it must be one line without single quotes or `!`.
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { shellIntroduction } from '../../../shared/text/shellIntroduction.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
-/** What a shell said of itself. */
+/** The details that a shell reports in its handshake. */
 export interface ShellFacts {
   readonly pid: string
-  /** When its process began: tells it from a later one with the same number. */
+  /** The process start time, which guards against PID reuse. */
   readonly since: string
   readonly shell: string
   readonly user: string
   /** The terminal's device, as in `/dev/pts/0`. */
   readonly device: string
   readonly shells: readonly string[]
-  /** The exec of a program that was started by itself, and so said nothing of itself. */
+  /** The exec ID of a program that was started directly and sent no handshake. */
   readonly exec?: string
 }
 
-/** Arguments: a mark, the wanted shell (`login` for the login's own, or empty), rows, columns. */
+/** Arguments: the handshake token, the shell (`login` for the login shell, empty to detect one), rows, columns. */
 const start = [
   'm=$1; w=$2',
-  // Terminals that the ssh command opens have neither size nor modes.
+  // A TTY opened by the ssh command has no size or modes set.
   'stty sane 2>/dev/null; stty iutf8 2>/dev/null; stty rows $3 cols $4 2>/dev/null',
   'TERM=xterm-256color; export TERM',
-  // Without a locale, shells take letters such as ü for commands.
+  // Without a UTF-8 locale, shells interpret letters such as ü as editing commands.
   '[ -n "$LC_ALL$LC_CTYPE$LANG" ] || { LANG=C.UTF-8; export LANG; }',
   'a=; for s in bash ash sh zsh fish; do f=$(command -v $s 2>/dev/null) && a="$a $f"; done; a=${a# }',
   'case $w in "") p=${a%% *};; login) p=${SHELL:-/bin/sh};; *) p=$(command -v "$w") || { echo "There is no $w here."; exit 127; };; esac',
@@ -34,7 +34,7 @@ const start = [
   'if [ "$w" = login ]; then exec "$p" -l; else exec "$p"; fi',
 ].join('; ')
 
-/** For /bin/sh. */
+/** The arguments for /bin/sh. */
 export const startWords = (mark: string, wanted: string, { cols, rows }: TerminalSize): readonly string[] => [
   '-c',
   start,
@@ -45,30 +45,30 @@ export const startWords = (mark: string, wanted: string, { cols, rows }: Termina
   String(cols),
 ]
 
-/** null where it is not from the shell that was started with this mark. */
+/** Returns null if the handshake is malformed or has the wrong token. */
 export function readIntroduction(text: string, mark: string): ShellFacts | null {
   const [said, pid = '', since = '', shell = '', user = '', device = '', shells = ''] = text.split(';')
   if (said !== mark || !/^\d+$/.test(pid) || !/^\d*$/.test(since)) return null
   return { pid, since, shell, user, device, shells: shells.split(' ').filter(Boolean) }
 }
 
-/** Ends the script where the shell is no longer there; then its fields of /proc/PID/stat are $1 (state) and on. */
+/** Exits if the shell is gone. Otherwise loads the fields of /proc/PID/stat into $1 (the state) and onward. */
 const find = ({ pid, since }: ShellFacts): string =>
   `t=; read -r t 2>/dev/null </proc/${pid}/stat; set -- \${t##*) }; [ "\${20}" = "${since}" ] || exit 0`
 
-/** Prints the name of the program in the foreground; nothing where the shell waits for a command. */
+/** Prints the name of the foreground program, or nothing if the shell is at its prompt. */
 export const programScript = (facts: ShellFacts): string =>
   `${find(facts)}; [ "\${6:--1}" -gt 0 ] && [ "$6" != "$3" ] || exit 0; c=; read -r c 2>/dev/null </proc/$6/comm; echo "\${c:-a program}"`
 
-/** Prints a word where the shell has any child. */
+/** Prints `busy` if the shell has a child process. */
 export const busyScript = (facts: ShellFacts): string =>
   `${find(facts)}; for f in /proc/[0-9]*/stat; do t=; read -r t 2>/dev/null <$f; set -- \${t##*) }; [ "$2" != ${facts.pid} ] || { echo busy; exit; }; done`
 
-/** For terminals that cannot be told their size from here. */
+/** For connections that cannot resize the TTY directly. */
 export const sizeScript = ({ device }: ShellFacts, { cols, rows }: TerminalSize): string =>
   /^\/dev\/[\w/]+$/.test(device) ? `stty -F ${device} rows ${rows} cols ${cols}` : ':'
 
-/** As closing a terminal's window does; a shell that does not heed that is killed. */
+/** Sends SIGHUP, like closing a terminal window, then SIGKILL if the shell ignores it. */
 export const hangUpScript = (facts: ShellFacts): string =>
   `${find(facts)}; kill -HUP ${facts.pid}; (i=0; while [ $i -lt 3 ]; do sleep 1; ${find(facts)}; i=$((i+1)); done; kill -KILL ${facts.pid}) </dev/null >/dev/null 2>&1 &`
 
@@ -76,7 +76,7 @@ export const hangUpScript = (facts: ShellFacts): string =>
  * Stops a command with everything that it started: SIGTERM, then SIGKILL after about 5 s. Prints `stopped`, `survived`, or
  * `none` if it found no process. A process belongs to the command if it has `mark` in its environment, or if its parent or its
  * session leader belongs to it.
- * @param onNode for a script that runs outside the container: the command's process there, which must be in that container
+ * @param onNode set if the script runs on the node: the command's host PID, and the container that it must belong to
  */
 export const stopCommandScript = (
   mark: string,

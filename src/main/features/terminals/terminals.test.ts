@@ -1,4 +1,4 @@
-// Terminals in tasks, through the whole program, against the demo's engine.
+// Tests task terminals through the app's handlers, against the demo engine.
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
 import type { Terminal } from '../../../shared/model/terminal.ts'
@@ -42,7 +42,7 @@ const openIn = async (service: string, more: { shell?: string; user?: string } =
 }
 const stateOf = (id: string) => list.find((each) => each.id === id)?.state
 
-/** What a page that opens now gets to see, without colours. */
+/** Attaches as a new client and reads until the output, ignoring colors, matches `until`. */
 async function seen(id: string, until: RegExp): Promise<string> {
   const stop = new AbortController()
   let text = ''
@@ -55,7 +55,7 @@ async function seen(id: string, until: RegExp): Promise<string> {
   return text
 }
 
-test('runs what is typed, in the order of the keys, and shows it again to a page that opens later', async () => {
+test('runs input in order and replays the output to a later client', async () => {
   const { id, name, node } = await openIn('shop_web', { user: 'web' })
   expect([name, node]).toEqual([expect.stringMatching(/^shop_web\.\d$/), expect.stringMatching(/^demo-node/)])
   await seen(id, /\/app \$ $/)
@@ -69,7 +69,7 @@ test('runs what is typed, in the order of the keys, and shows it again to a page
   await app.handlers.terminals.close({ id }, context)
 })
 
-test('tells what runs in it, and leaves no shell behind when it is closed', async () => {
+test('reports the foreground program and cleans up when closed', async () => {
   const { id } = await openIn('shop_api')
   await seen(id, /# $/)
   expect(await app.handlers.terminals.program({ id }, context)).toEqual({ name: null })
@@ -84,19 +84,19 @@ test('tells what runs in it, and leaves no shell behind when it is closed', asyn
   })
 })
 
-test('says how a shell ended, and starts another one below what it left', async () => {
+test('reports the exit code and restarts below the previous output', async () => {
   const { id } = await openIn('shop_web')
   await seen(id, /# $/)
   await app.handlers.terminals.write({ id, text: 'echo first\rexit 3\r' }, context)
   await vi.waitFor(() => expect(stateOf(id)).toEqual({ state: 'ended', code: 3 }))
   await app.handlers.terminals.restart({ id, user: 'deploy' }, context)
-  // The cursor goes down from there, or a new line follows.
+  // A line break may be serialized as a cursor movement.
   // oxlint-disable-next-line no-control-regex
   expect(await seen(id, /\/app \$ $/)).toMatch(/first\r\n[^]*exit 3(?:\r\n|\x1b\[\dB)[^]*simulated/)
   await app.handlers.terminals.close({ id }, context)
 })
 
-test('says so where the image has no shell, and on a node without a machine', async () => {
+test('fails if the image or the node has no shell', async () => {
   const { id } = await openIn('shop_checkout')
   await vi.waitFor(() =>
     expect(stateOf(id)).toMatchObject({ state: 'failed', error: { code: 'terminal.noShell' } }),
@@ -112,7 +112,7 @@ test('says so where the image has no shell, and on a node without a machine', as
   )
 })
 
-test('notes who opened it and where, never what was typed', async () => {
+test('audits the user and target, but never the input', async () => {
   const { id, name } = await openIn('shop_web')
   await seen(id, /# $/)
   await app.handlers.terminals.write({ id, text: 'echo hunter2\r' }, context)
@@ -123,7 +123,7 @@ test('notes who opened it and where, never what was typed', async () => {
   expect(JSON.stringify(audit)).not.toContain('hunter2')
 })
 
-test('is refused on a read-only connection, and ends where one becomes that', async () => {
+test('is rejected on a read-only connection and closes if the connection becomes read-only', async () => {
   const { id } = await openIn('shop_web')
   await seen(id, /# $/)
   await app.handlers.connections.update({ id: connectionId, readOnly: true }, context)

@@ -1,4 +1,4 @@
-// All terminals of the program, across its connections. They outlive pages, and end with the program at the latest.
+// Manages the terminals of all connections. Terminals survive page reloads and are closed at shutdown.
 import { randomUUID } from 'node:crypto'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
@@ -20,24 +20,23 @@ export interface TerminalsParts extends OpenThingsParts {
   readonly nodeLinks: Pick<NodeLinks, 'host'>
 }
 
-/** What a reader asks for. */
 export interface Wish {
   readonly connectionId: string
   readonly target: TerminalTarget
-  /** Empty: the best one there. */
+  /** Empty selects the best available shell. */
   readonly shell: string
-  /** Empty: the container's default. */
+  /** Empty selects the container's default user. */
   readonly user: string
 }
 
-/** Where a wish leads now: a task may have been replaced since. */
+/** May differ from the requested target if the task has been replaced. */
 interface Found {
   readonly target: TerminalTarget
   readonly name: string
   readonly nodeId: string
   readonly node: string
   readonly place: Place
-  /** null on a node. */
+  /** Null for a node terminal. */
   readonly task: Task | null
 }
 
@@ -46,7 +45,7 @@ interface One {
   wish: Wish
   found: Found
   readonly session: Session
-  /** Of the shell that runs. */
+  /** Completes the current shell's audit log entry. */
   noteEnd: (error: AppError | null) => void
 }
 
@@ -61,7 +60,7 @@ export class Terminals {
 
   constructor(parts: TerminalsParts) {
     this.#parts = parts
-    const whyNot = 'a terminal could change anything there'
+    const whyNot = 'a terminal could change anything in the cluster'
     this.#open = new OpenThings(parts, whyNot, (id) => void this.close(id))
   }
 
@@ -69,7 +68,7 @@ export class Terminals {
     return this.#open.watch(described, signal)
   }
 
-  /** Errors: `connection.readOnly`, `engine.notFound`, what keeps the cluster from being read. */
+  /** Errors: `connection.readOnly`, `engine.notFound`, connection errors. */
   async open(wish: Wish, size: TerminalSize, caller: Caller, signal: AbortSignal): Promise<Terminal> {
     this.#open.refuseReadOnly(wish.connectionId)
     // Imported on first use to keep xterm out of startup.
@@ -119,7 +118,7 @@ export class Terminals {
     return this.#get(id).session.program()
   }
 
-  /** In the same place, or in the task that came for a replaced one. */
+  /** Restarts in the same target, or in the task that replaced it. */
   async restart(id: string, wish: Partial<Pick<Wish, 'shell' | 'user'>>, signal: AbortSignal): Promise<void> {
     const one = this.#get(id)
     this.#open.refuseReadOnly(one.connectionId)
@@ -138,7 +137,7 @@ export class Terminals {
     await closed
   }
 
-  /** Before a connection is closed by hand: ends its shells while they can be reached, and keeps what they showed. */
+  /** Call before a manual disconnect, to terminate the shells while they are reachable. Their output is kept. */
   async hangUpAll(connectionId: string): Promise<void> {
     const own = [...this.#open.all.values()].filter((each) => each.connectionId === connectionId)
     await Promise.all(own.map(({ session }) => session.hangUp()))
@@ -156,11 +155,11 @@ export class Terminals {
     return one
   }
 
-  /** @param before the task that it ran in until now */
+  /** @param before the terminal's previous task */
   async #find(wish: Wish, before: Task | null, signal: AbortSignal): Promise<Found> {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(findMs)])
     const { feed } = this.#parts.clusters.get(wish.connectionId)
-    // What has only just started may not be in the picture yet.
+    // A task that has just started may not be in the cluster state yet.
     for (let waited = 0; ; waited += newsMs) {
       const state = await feed.synced(limit)
       try {
@@ -185,7 +184,7 @@ export class Terminals {
       case 'task': {
         const task = presentTask([...state.tasks.values()], target.id, before)
         if (task === null)
-          throw new AppError('engine.notFound', `${before?.name ?? 'This task'} no longer runs.`)
+          throw new AppError('engine.notFound', `${before?.name ?? 'This task'} is no longer running.`)
         const { id, name, nodeId, containerId } = task
         if (nodeId === null || containerId === null || task.phase !== 'running')
           throw new AppError(

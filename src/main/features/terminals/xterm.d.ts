@@ -1,4 +1,4 @@
-// Node finds no named exports in xterm's main files; these ones have them, but no types.
+// Node cannot detect named exports in xterm's main files. These ESM builds have them but lack types.
 declare module '@xterm/headless/lib-headless/xterm-headless.mjs' {
   export { Terminal } from '@xterm/headless'
 }

@@ -1,4 +1,4 @@
-// A line that has fields: its message, the chosen columns, and all fields below it once it is opened.
+// Renders a structured log line: its message, the selected columns, and all fields when expanded.
 import { Button } from '@mantine/core'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { splitTexts } from './logView.ts'
@@ -42,7 +42,7 @@ export function ColumnHeads({ columns, stamps, withDate }: ColumnHeadsProps) {
   )
 }
 
-/** The message, and its cause unless that has a column. */
+/** The message, followed by its cause unless a column already shows it. */
 export function summaryOf({ message, cause, fields }: LineFields, columns: readonly LogColumn[]): string {
   const isShown = cause === null || columns.some(({ name }) => fields.get(name) === cause)
   return [message ?? '', ...(isShown ? [] : [cause])].filter((part) => part !== '').join(': ')
@@ -99,7 +99,7 @@ export interface LineDetailsProps {
   readonly line: ShownLine
   /** Shows only lines with this text. */
   readonly onFind: (text: string) => void
-  /** Shows what all wrote at that time. */
+  /** Shows the lines of all tasks around this line's time. */
   readonly onAround: (line: ShownLine) => void
 }
 
@@ -111,7 +111,7 @@ export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
         <p className={classes.whole}>{line.text}</p>
       ) : (
         <>
-          {/* Short ones stand whole in the line above */}
+          {/* Short messages are fully visible in the row above. */}
           {read.message !== null && read.message.length > 60 && (
             <p className={classes.whole}>{read.message}</p>
           )}
@@ -140,7 +140,7 @@ export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
       )}
       <div className={classes.actions}>
         <Button size="xs" variant="subtle" onClick={() => onAround(line)}>
-          30 s around it
+          Show surrounding 30 s
         </Button>
         <CopyButton variant="text" label="Copy line" text={line.text} />
       </div>
@@ -148,7 +148,7 @@ export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
   )
 }
 
-/** A field with its name as its line has it, as in `"status":400`: the value alone stands in other places, too. */
+/** Returns the field as it appears in the line, such as `"status":400`. The value alone would match too much. */
 function asWritten(text: string, name: string, value: string): string {
   const key = name.slice(name.lastIndexOf('.') + 1)
   const literal = (part: string): string =>

@@ -1,4 +1,5 @@
-// Lines over time by level. A click shows that time, dragging chooses a span; arrow keys do both, Escape shows all again.
+// A histogram of log lines by level. Click to jump to a time or drag to select a range. Arrow keys do both, and Escape
+// clears the selection.
 import { useMemo, useRef, useState, type KeyboardEvent, type PointerEvent } from 'react'
 import type { ShownLine } from './logBuffer.ts'
 import { axisTicks, spanTime } from './logTime.ts'
@@ -11,18 +12,18 @@ export interface Span {
 }
 export interface LogHistogramProps {
   readonly lines: readonly ShownLine[]
-  /** Whether a line matches the search; null where there is none. */
+  /** Null if no search is active. */
   readonly isHit: ((line: ShownLine) => boolean) | null
-  /** The span whose lines are shown; null: all. */
+  /** The selected time range, or null for all lines. */
   readonly span: Span | null
-  /** The time that was last gone to; null where the user is elsewhere. */
+  /** The time that the user last jumped to, or null after moving away from it. */
   readonly moment: number | null
   readonly onSpan: (span: Span | null) => void
   readonly onMoment: (ms: number) => void
 }
 
 const bins = 90
-/** From the bottom up. */
+/** Stacked from bottom to top. */
 const parts = ['rest', 'hit', 'warn', 'error'] as const
 const height = 36
 const mostTicks = 7
@@ -69,7 +70,7 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
         preserveAspectRatio="none"
         role="slider"
         tabIndex={0}
-        aria-label="Lines over time; arrow keys go to a time, with Shift they choose a span, Escape shows all"
+        aria-label="Log lines over time. Use the arrow keys to jump to a time, hold Shift to select a range, or press Escape to show all"
         aria-valuemin={0}
         aria-valuemax={bins - 1}
         aria-valuenow={marked?.to ?? bins - 1}

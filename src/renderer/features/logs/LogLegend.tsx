@@ -1,4 +1,4 @@
-// Whose lines are here: which are shown, in which colour, how many lines each has.
+// Lists the log's tasks or services with their color, line count and visibility.
 import { Checkbox, Switch } from '@mantine/core'
 import { formatCount } from '../../ui/format.ts'
 import { hexagonPath } from '../../ui/hexagon.ts'
@@ -9,10 +9,10 @@ import classes from './LogLegend.module.css'
 export interface LogLegendProps {
   readonly title: 'Tasks' | 'Services'
   readonly items: readonly LegendItem[]
-  /** Ids. */
+  /** The IDs of hidden items. */
   readonly hidden: ReadonlySet<string>
   readonly onHidden: (hidden: ReadonlySet<string>) => void
-  /** How the lines were put in order, and what is missing. */
+  /** Notes about line ordering and gaps. */
   readonly notes: readonly string[]
   readonly columns: ColumnChoice
 }
@@ -43,7 +43,7 @@ export function LogLegend({ title, items, hidden, onHidden, notes, columns }: Lo
         {title} {items.filter((item) => !hidden.has(item.id)).length} of {items.length}
       </h2>
       <Rows items={live} hidden={hidden} onToggle={toggle} onOnly={showOnly} />
-      {ended.length > 0 && <h2 className={classes.head}>Ended {ended.length}</h2>}
+      {ended.length > 0 && <h2 className={classes.head}>Stopped {ended.length}</h2>}
       <Rows items={ended} hidden={hidden} onToggle={toggle} onOnly={showOnly} />
       {columns.all.length > 0 && <Columns {...columns} />}
       <div className={classes.notes}>
@@ -55,7 +55,7 @@ export function LogLegend({ title, items, hidden, onHidden, notes, columns }: Lo
   )
 }
 
-/** Which fields of the lines stand in columns of their own. */
+/** Selects the fields to show as columns. */
 function Columns({ all, isOn, chosen, onChange }: ColumnChoice) {
   const toggle = (name: string) =>
     onChange({

@@ -1,4 +1,4 @@
-// The lines themselves: virtual, 20 px each unless wrapped, keeping the end in sight while it follows.
+// The virtualized list of log lines. It stays scrolled to the end while following.
 import { defaultRangeExtractor, useVirtualizer, type Range as Rows } from '@tanstack/react-virtual'
 import { IconChevronRight } from '@tabler/icons-react'
 import {
@@ -20,34 +20,34 @@ import { splitHits, wholeText, type LinePart, type LogRow } from './logView.ts'
 import type { Hits } from './searchHits.ts'
 import classes from './LogLines.module.css'
 
-/** Where to scroll to, once for each object: a line by its key, or the first one from a time on. */
+/** A line's key, or a time for the first line at or after it. Each new object triggers one scroll. */
 export type LogPlace = { readonly key: number } | { readonly ms: number }
 
 export interface LogLinesProps extends Pick<LineDetailsProps, 'onFind' | 'onAround'> {
   readonly rows: readonly LogRow[]
-  /** Lines that have fields show their message and these; null shows all lines as they were written. */
+  /** The columns for structured lines. Null shows all lines as raw text. */
   readonly columns: readonly LogColumn[] | null
-  /** By the key of the line. */
+  /** Search matches by line key. */
   readonly hits: ReadonlyMap<number, Hits>
-  /** Key of the line with the current hit; null where there is none. */
+  /** The key of the line with the current match. */
   readonly current: number | null
   readonly place: LogPlace | null
   readonly following: boolean
   readonly wrap: boolean
   readonly stamps: boolean
   readonly taskName: (taskId: string) => string
-  /** Of the bar at its left. */
+  /** The color of the bar to the left of a line. */
   readonly colourOf: (line: LogRow['line']) => string
   readonly onOpenTrace: (row: LogRow) => void
-  /** The user scrolled away from the end (or selects lines), or scrolled back to it. */
+  /** Called with false when the user scrolls up or selects text, and with true when they scroll back to the end. */
   readonly onAtEnd: (atEnd: boolean) => void
 }
 
 const lineHeight = 20
 const dayHeight = 24
-/** Within this many pixels of the end the view counts as being there. */
+/** Within this distance, the view counts as scrolled to the end. */
 const endSlack = 24
-/** Characters of a long line that are drawn until the user asks for all. */
+/** Longer lines are truncated until the user expands them. */
 const preview = 4_000
 const none: Hits = []
 
@@ -59,34 +59,34 @@ export function LogLines(props: LogLinesProps) {
   const isMeasured = wrap || hasColumns
   const box = useRef<HTMLDivElement>(null)
   const all = useRef<HTMLDivElement>(null)
-  /** The row at the top, to keep it there when other rows are filtered out or in. */
+  /** The top visible row, which stays in place when the filter changes. */
   const top = useRef({ key: 0, ms: 0, into: 0 })
-  /** Whether the user scrolls: a scroll made here must not count as one back to the end. */
+  /** Only user scrolling may resume following. Programmatic scrolling must not. */
   const readerScrolls = useRef(false)
-  /** Keys of the rows in which a selection begins and ends: they stay in the document, or it would be lost. */
+  /** The keys of the first and last selected rows. They must stay mounted, or the selection is lost. */
   const held = useRef<readonly number[]>([])
-  /** The rows to whose end it has scrolled. */
+  /** The rows at the time of the last automatic scroll. */
   const followed = useRef(rows)
   const [whole, setWhole] = useState<ReadonlySet<number>>(new Set())
-  /** Keys of the lines whose fields are all in sight. */
+  /** The keys of lines whose details are expanded. */
   const [detailed, setDetailed] = useState<ReadonlySet<number>>(new Set())
   const days = useMemo(() => dayStarts(rows.length, (index) => rows[index]?.line.ms ?? 0, Date.now()), [rows])
   const withDate = days.size > 1
 
-  // oxlint-disable-next-line react/incompatible-library -- the rows are drawn here and handed to nobody who memoizes
+  // oxlint-disable-next-line react/incompatible-library -- the virtualizer is not passed to memoized components
   const virtual = useVirtualizer({
     count: rows.length,
     getScrollElement: () => box.current,
     estimateSize: (index) => (days.has(index) ? lineHeight + dayHeight : lineHeight),
     overscan: following ? 4 : 20,
-    // Another function tells the list that its rows have changed. Only heights that were measured belong to a certain line.
+    // A new callback tells the virtualizer that the rows changed. Stable keys only matter for measured heights.
     getItemKey: useCallback(
       (index: number) => (isMeasured ? (rows[index]?.line.key ?? index) : index),
       [rows, isMeasured],
     ),
     rangeExtractor: useCallback(
       (range: Rows) => {
-        // It is about to scroll to the new end: what lies before that is not drawn first.
+        // The list is about to scroll to the new end, so render that range right away.
         const ahead = following && followed.current !== rows ? range.count - 1 - range.endIndex : 0
         const shown = defaultRangeExtractor({
           ...range,
@@ -117,17 +117,17 @@ export function LogLines(props: LogLinesProps) {
     const index = same >= 0 ? same : rows.findIndex((row) => row.line.ms >= ms)
     const [start] = virtual.getOffsetForIndex(index < 0 ? rows.length - 1 : index, 'start') ?? []
     if (start !== undefined) virtual.scrollToOffset(start + (same >= 0 ? into : 0))
-    // Only where the rows change: the user scrolls between
+    // Runs only when the rows change, so that it does not interfere with user scrolling.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [rows])
-  // Also in a box that became smaller, as below a terminal.
+  // Also scroll when the viewport shrinks, for example when the terminal dock opens.
   const boxHeight = virtual.scrollRect?.height
   useLayoutEffect(() => {
     followed.current = rows
     if (!following || rows.length === 0) return
     readerScrolls.current = false
     virtual.scrollToIndex(rows.length - 1, { align: 'end' })
-    // As many rows as before do not scroll, but are others.
+    // The rows can change without a scroll event if their count stays the same.
     noteTop()
   }, [following, rows, boxHeight, virtual, noteTop])
   useEffect(() => {
@@ -138,7 +138,7 @@ export function LogLines(props: LogLinesProps) {
         : rows.findIndex((row) => row.line.ms >= place.ms)
     readerScrolls.current = false
     virtual.scrollToIndex(index < 0 ? rows.length - 1 : index, { align: 'key' in place ? 'center' : 'start' })
-    // Once for each place
+    // Runs once per scroll target.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [place])
 
@@ -163,7 +163,7 @@ export function LogLines(props: LogLinesProps) {
   const onCopy = (event: ClipboardEvent) => {
     const selection = document.getSelection()
     if (all.current === null || selection === null || selection.isCollapsed) return
-    // Inside of one line's details, what is selected is what is copied
+    // Use the browser's default for a selection within one line's details.
     const details = detailsAt(selection.anchorNode)
     if (details !== null && details === detailsAt(selection.focusNode)) return
     const text = copiedText(selection.getRangeAt(0), all.current, rows.length, (index) => {
@@ -198,7 +198,7 @@ export function LogLines(props: LogLinesProps) {
         else if (event.deltaY > 0 && isAtEnd(event.currentTarget)) onAtEnd(true)
       }}
       onPointerDown={(event) => {
-        // On the box itself lies only its scrollbar: whoever grabs it wants to look elsewhere.
+        // The container is only the target when the user grabs its scrollbar, which pauses following.
         readerScrolls.current = event.target === event.currentTarget
         if (readerScrolls.current) onAtEnd(false)
       }}
@@ -221,7 +221,7 @@ export function LogLines(props: LogLinesProps) {
           const row = rows[item.index]
           if (row === undefined) return null
           const { line } = row
-          // Lines without a style attribute share their styles, which Chromium then works out once.
+          // Chromium computes styles once for all rows that have no style attribute.
           const gap = item.start - (items[at - 1]?.end ?? 0)
           return (
             <div
@@ -276,7 +276,7 @@ const toggled = (keys: ReadonlySet<number>, key: number): ReadonlySet<number> =>
 const detailsAt = (node: Node | null): Element | null =>
   (node instanceof Element ? node : (node?.parentElement ?? null))?.closest('[data-details]') ?? null
 
-/** What the cells after the level say. */
+/** The text of the cells after the level column. */
 function cellTexts(line: LogRow['line'], columns: readonly LogColumn[] | null): readonly string[] {
   const read = columns === null ? null : fieldsOf(line)
   if (columns === null || read === null) return [wholeText(line)]
@@ -295,7 +295,7 @@ interface LineProps extends Pick<LogLinesProps, 'stamps' | 'taskName' | 'colourO
   readonly onWhole: () => void
 }
 
-/** Cells that are copied have `data-cell`; what only explains the line stands outside of them. */
+/** Only elements with `data-cell` are included when copying. */
 function Line({ row, hits, isCurrent, stamps, withDate, isWhole, onWhole, ...props }: LineProps) {
   const { taskName, colourOf, onOpenTrace } = props
   const { line } = row
@@ -309,7 +309,7 @@ function Line({ row, hits, isCurrent, stamps, withDate, isWhole, onWhole, ...pro
         <button
           type="button"
           className={classes.opener}
-          aria-label="All of this line"
+          aria-label="Line details"
           aria-expanded={isDetailed}
           onClick={onDetails}
         >
@@ -332,7 +332,7 @@ function Line({ row, hits, isCurrent, stamps, withDate, isWhole, onWhole, ...pro
           type="button"
           className={classes.repeats}
           title="Show each of these lines"
-          aria-label={`Show all ${formatCount(row.repeats + 1)} lines that say the same`}
+          aria-label={`Show all ${formatCount(row.repeats + 1)} repeated lines`}
           onClick={() => onOpenTrace(row)}
         >
           {formatCount(row.repeats + 1)} ×
@@ -359,7 +359,7 @@ function Line({ row, hits, isCurrent, stamps, withDate, isWhole, onWhole, ...pro
               Show all {formatCount(line.text.length)} characters
             </button>
           )}
-          {line.cut && <span className={classes.cut}>cut at 1 MiB</span>}
+          {line.cut && <span className={classes.cut}>truncated at 1 MiB</span>}
           {row.folded > 0 && (
             <button type="button" className={classes.folded} onClick={() => onOpenTrace(row)}>
               {row.folded} more {row.folded === 1 ? 'frame' : 'frames'}
@@ -371,7 +371,7 @@ function Line({ row, hits, isCurrent, stamps, withDate, isWhole, onWhole, ...pro
   )
 }
 
-/** A part of a line in the colours that the program gave it. */
+/** Renders part of a line with its ANSI colors. */
 function Coloured({ part, colours }: { readonly part: LinePart; readonly colours: readonly number[] }) {
   const { text, from } = part
   const spans: ReactNode[] = []

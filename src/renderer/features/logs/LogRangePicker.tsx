@@ -1,4 +1,4 @@
-// How far back to read: usual choices, or a time and a number of lines of one's own.
+// Selects how much log history to load: a preset, or a custom time and line count.
 import { Button, Popover, TextInput } from '@mantine/core'
 import { IconChevronDown, IconClock } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -48,7 +48,7 @@ export function LogRangePicker({ range, onRange }: LogRangePickerProps) {
           {rangeLabel(range)}
         </Button>
       </Popover.Target>
-      <Popover.Dropdown aria-label="How far back" className={classes.range}>
+      <Popover.Dropdown aria-label="Log range" className={classes.range}>
         {rangePresets.map((preset) => (
           <Button
             key={preset.label}
@@ -63,7 +63,7 @@ export function LogRangePicker({ range, onRange }: LogRangePickerProps) {
         <form className={classes.custom} onSubmit={form.onSubmit(choose)}>
           <TextInput label="Since" placeholder="15m, 2h, 2026-01-31T10:00:00Z" {...form.text('since')} />
           <TextInput label="Lines per task" placeholder="all" inputMode="numeric" {...form.text('tail')} />
-          <Button type="submit">Read</Button>
+          <Button type="submit">Load</Button>
         </form>
       </Popover.Dropdown>
     </Popover>

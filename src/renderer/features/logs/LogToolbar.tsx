@@ -1,4 +1,3 @@
-// Search, levels, range, and what to do with the lines.
 import { ActionIcon, Button, Checkbox, Menu, Popover, TextInput, Tooltip } from '@mantine/core'
 import {
   IconAdjustmentsHorizontal,
@@ -32,19 +31,19 @@ export interface LogToolbarProps {
   readonly search: LogSearch
   readonly onSearch: (search: LogSearch) => void
   readonly isSearching: boolean
-  /** Whether the pattern is no regular expression. */
+  /** Whether the regular expression is invalid. */
   readonly isFaulty: boolean
   readonly onlyHits: boolean
   readonly onOnlyHits: (onlyHits: boolean) => void
-  /** Lines with a hit. */
+  /** The number of matching lines. */
   readonly hits: number
-  /** Which of them is current, from 0; null where none is. */
+  /** The zero-based index of the current match. */
   readonly hit: number | null
   readonly onStep: (step: 1 | -1) => void
-  /** Looks for the same on the nodes, back to then. */
+  /** Runs the current search against the log history on the nodes. */
   readonly onSearchPast: (since: string | null) => void
   readonly byLevel: ReadonlyMap<LogLevel, number>
-  /** Only these are shown; empty: all. */
+  /** The levels to show. Empty shows all levels. */
   readonly levels: ReadonlySet<LogLevel>
   readonly onLevels: (levels: ReadonlySet<LogLevel>) => void
   readonly range: LogRange
@@ -90,7 +89,7 @@ export function LogToolbar(props: LogToolbarProps) {
         onKeyDown={(event) => {
           if (event.key === 'Enter') props.onStep(event.shiftKey ? -1 : 1)
           if (event.key === 'Escape') onSearch({ ...search, text: '' })
-          // On to the lines: shortcuts are letters, which this field would take for words.
+          // Move focus to the lines so that single-key shortcuts work again.
           if (event.key === 'Escape' || event.key === 'ArrowDown') props.onLines()
         }}
         rightSectionWidth={78}
@@ -121,11 +120,11 @@ export function LogToolbar(props: LogToolbarProps) {
         <Menu position="bottom-start">
           <Menu.Target>
             <Button size="xs" variant="subtle" rightSection={<IconChevronDown size={13} aria-hidden />}>
-              Search the past
+              Search history
             </Button>
           </Menu.Target>
           <Menu.Dropdown>
-            <Menu.Label>On the nodes: only lines that match are read</Menu.Label>
+            <Menu.Label>Searches on the nodes and loads only matching lines</Menu.Label>
             {searchedPasts.map(({ label, since }) => (
               <Menu.Item key={label} onClick={() => props.onSearchPast(since)}>
                 {label}
@@ -153,10 +152,10 @@ function Hits({ hits, hit, onStep, isSearching }: LogToolbarProps) {
   return (
     <span className={classes.hits}>
       <span role="status">{isSearching ? 'Searching…' : hitsText(hits, hit)}</span>
-      <ActionIcon aria-label="Previous hit" size="xs" disabled={hits === 0} onClick={() => onStep(-1)}>
+      <ActionIcon aria-label="Previous match" size="xs" disabled={hits === 0} onClick={() => onStep(-1)}>
         <IconChevronUp size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
-      <ActionIcon aria-label="Next hit" size="xs" disabled={hits === 0} onClick={() => onStep(1)}>
+      <ActionIcon aria-label="Next match" size="xs" disabled={hits === 0} onClick={() => onStep(1)}>
         <IconChevronDown size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
     </span>
@@ -164,13 +163,13 @@ function Hits({ hits, hit, onStep, isSearching }: LogToolbarProps) {
 }
 
 const hitsText = (hits: number, hit: number | null): string => {
-  if (hits === 0) return 'No hits'
+  if (hits === 0) return 'No matches'
   return hit === null ? formatPlural(hits, 'line') : `${formatCount(hit + 1)} of ${formatCount(hits)}`
 }
 
 function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
   const present = logLevels.filter((level) => (byLevel.get(level) ?? 0) > 0 || levels.has(level))
-  // A log whose lines name no level has nothing to choose from.
+  // There is nothing to filter unless the log has at least two levels.
   if (present.length < 2) return null
   return (
     <div className={classes.levels} role="group" aria-label="Levels">
@@ -185,7 +184,7 @@ function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
       {present.map((level) => (
         <Tooltip
           key={level}
-          label={levels.has(level) ? 'Ctrl+click removes it' : 'Show only these. Ctrl+click adds them'}
+          label={levels.has(level) ? 'Ctrl+click to deselect' : 'Show only this level. Ctrl+click to add it'}
         >
           <button
             type="button"
@@ -264,7 +263,7 @@ interface ToggleProps {
   readonly children: React.ReactNode
 }
 
-/** A way to search, in the field itself. */
+/** A search option inside the search field. */
 function Toggle({ label, on, onToggle, children }: ToggleProps) {
   return (
     <Tooltip label={label}>

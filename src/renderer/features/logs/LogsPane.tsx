@@ -1,4 +1,4 @@
-// The output of a service, a task or several services: followed, searched, filtered, paused, downloaded.
+// The log viewer for a task, service, stack or node, with following, search, filters and download.
 import { Button } from '@mantine/core'
 import { useDebouncedCallback, useHotkeys, useLocalStorage } from '@mantine/hooks'
 import { IconArrowDown } from '@tabler/icons-react'
@@ -33,11 +33,11 @@ import { useLogStream, type LogStream } from './useLogStream.ts'
 import classes from './LogsPane.module.css'
 
 export interface LogsPaneProps {
-  /** The same object as long as it is the same target. */
+  /** Must be referentially stable. */
   readonly target: LogTarget
 }
 
-/** Of a flood, so many are laid out until the user leaves its end: all of them would take megabytes with each drawing. */
+/** While following heavy output, only this many rows are laid out. All rows would allocate megabytes per render. */
 const tailRows = 1_000
 
 const nothing: ReadonlySet<never> = new Set()
@@ -50,7 +50,7 @@ export function LogsPane({ target }: LogsPaneProps) {
   const [range, setRange] = useState<LogRange>(usualRange)
   const [search, setSearch] = useState(noSearch)
   const [wantsOnlyHits, setOnlyHits] = useState(false)
-  /** Key of the line with the current hit. */
+  /** The key of the line with the current match. */
   const [hit, setHit] = useState<number | null>(null)
   const [levels, setLevels] = useState<ReadonlySet<LogLevel>>(nothing)
   const [hidden, setHidden] = useState<ReadonlySet<string>>(nothing)
@@ -70,7 +70,7 @@ export function LogsPane({ target }: LogsPaneProps) {
   const searchInput = useRef<HTMLInputElement>(null)
   const pane = useRef<HTMLElement>(null)
   const toSearch = () => searchInput.current?.select()
-  // The browser's own search sees only the lines that are drawn.
+  // The browser's find only sees rendered rows.
   useHotkeys([
     ['/', toSearch],
     ['mod+F', toSearch],
@@ -109,7 +109,7 @@ export function LogsPane({ target }: LogsPaneProps) {
     const present = targetServices.flatMap(({ id }) => tasksByService.get(id) ?? [])
     return new Map([...stream.tasks, ...present.map((task) => [task.id, task] as const)])
   }, [stream.tasks, targetServices, tasksByService])
-  // Counts of the buffer change with each draw
+  // Not memoized, because the buffer's counts change between renders.
   const legend = isTogether
     ? serviceItems(stream.buffer, targetServices)
     : target.kind === 'node'
@@ -174,7 +174,7 @@ export function LogsPane({ target }: LogsPaneProps) {
     ...stream.notes,
     ...stream.unreadable.map((each) => each.text),
     ...(dropped > 0
-      ? [`Oldest ${formatPlural(dropped, 'line')} dropped. Read a shorter range to see them.`]
+      ? [`Oldest ${formatPlural(dropped, 'line')} dropped. Choose a shorter range to see them.`]
       : []),
     `Sorted by Docker's timestamps.${late > 0 ? ` ${formatPlural(late, 'line')} arrived late.` : ''}`,
   ]
@@ -222,8 +222,8 @@ export function LogsPane({ target }: LogsPaneProps) {
       {isPast && (
         <div className={classes.strip} role="status">
           {stream.state === 'reading'
-            ? 'The nodes search their logs…'
-            : `Lines that match, of ${range.since === null ? 'all that is kept' : `the ${pastLabel(range.since)}`}.`}
+            ? 'Searching the logs on the nodes…'
+            : `Matching lines from ${range.since === null ? 'all available logs' : `the ${pastLabel(range.since)}`}.`}
           <Button
             size="xs"
             variant="subtle"
@@ -238,7 +238,7 @@ export function LogsPane({ target }: LogsPaneProps) {
       )}
       {stream.error !== null && (
         <div className={classes.notice}>
-          <ErrorNotice title="The log could not be read on." error={stream.error} onRetry={stream.retry} />
+          <ErrorNotice title="The log stream failed." error={stream.error} onRetry={stream.retry} />
         </div>
       )}
       {(isEmpty || target.kind === 'task') && stream.notes.length > 0 && (
@@ -323,7 +323,7 @@ export function LogsPane({ target }: LogsPaneProps) {
               onOpenTrace={(row) => setOpened((now) => new Set([...now, traceHead(view.rows, row)]))}
               onAtEnd={(atEnd) => {
                 if (!atEnd) setFollowing(false)
-                // The end of a chosen span is not the end of the log.
+                // The end of a selected range is not the end of the log.
                 else if (span === null && stream.state !== 'ended') follow(true)
               }}
             />
@@ -348,7 +348,7 @@ interface FaultProps {
   readonly fault: PatternFault
 }
 
-/** The hits of the last right pattern stay meanwhile. */
+/** The matches of the last valid pattern stay visible. */
 function Fault({ pattern, fault: { reason, at } }: FaultProps) {
   return (
     <div className={classes.strip} role="status">
@@ -374,7 +374,7 @@ const isIn =
 const displayChoice = z.object({ wrap: z.boolean(), stamps: z.boolean(), fold: z.boolean() })
 const firstDisplay: LogDisplay = { wrap: false, stamps: true, fold: true }
 
-/** How lines are shown, remembered on this machine for all logs. */
+/** Display options, saved locally and shared by all logs. */
 const useDisplay = () =>
   useLocalStorage<LogDisplay>({
     key: 'swarmdeck.logs',
@@ -391,7 +391,7 @@ const useDisplay = () =>
 
 const columnChoice = z.object({ isOn: z.boolean(), chosen: z.array(z.string()).readonly() })
 
-/** Fields as columns, remembered for each subject: a stack, a service that is in none, a node. */
+/** The column selection is saved per subject: a stack, a standalone service or a node. */
 function useColumns(subject: string, lines: readonly ShownLine[]) {
   const [growing] = useState(() => new GrowingColumns())
   const { all, isUsual, first } = useMemo(() => growing.of(lines), [growing, lines])
@@ -428,7 +428,7 @@ function NoLines({ stream, name, isPast, isRange, onAll }: NoLinesProps) {
   if (unreadable !== undefined) {
     return (
       <EmptyState
-        title={`Docker keeps no logs of ${name}`}
+        title={`Docker keeps no logs for ${name}`}
         action={<CommandLine commands={stream.unreadable.map((each) => each.command)} />}
       >
         {stream.unreadable.map((each) => each.text).join(' ')}
@@ -437,14 +437,14 @@ function NoLines({ stream, name, isPast, isRange, onAll }: NoLinesProps) {
   }
   if (isPast)
     return (
-      <EmptyState title="No line matches">
-        The nodes found nothing in this time. Containers that were removed took their logs with them.
+      <EmptyState title="No matching lines">
+        Nothing was found in this time range. Logs of removed containers are no longer available.
       </EmptyState>
     )
   if (stream.tasks.size === 0) {
     return (
       <EmptyState title="Not started yet">
-        No task of {name} has started a container, so there is no output. The tab Tasks says why.
+        No task of {name} has started a container, so there is no output. See the Tasks tab for the reason.
       </EmptyState>
     )
   }
@@ -454,13 +454,13 @@ function NoLines({ stream, name, isPast, isRange, onAll }: NoLinesProps) {
       action={
         isRange && (
           <Button variant="default" onClick={onAll}>
-            Read everything
+            Load all logs
           </Button>
         )
       }
     >
       {stream.state === 'ended'
-        ? 'All tasks have ended without output in this range.'
+        ? 'All tasks have stopped, and there is no output in this range.'
         : 'There is no output in this range. New lines will appear here.'}
     </EmptyState>
   )
@@ -481,7 +481,7 @@ function filterText(
   return `${formatCount(shown)} of ${formatPlural(all, 'line')}${parts.length === 0 ? '' : `: ${parts.join(', ')}`}`
 }
 
-/** The key of the line that the trace of this row began with. */
+/** The key of the first line of this row's stack trace. */
 function traceHead(
   rows: readonly {
     readonly line: { readonly key: number; readonly taskId: string; readonly frame: boolean }

@@ -1,7 +1,7 @@
-// What copying gives: one line of text a log line, with the cells that are shown, blanks between. Only the rows in sight
-// are in the document, so all between the first and the last come from the data.
+// Builds clipboard text with one line per log row and spaces between the cells. The list is virtualized, so the rows
+// between the ends of the selection come from the data rather than the DOM.
 
-/** @param cells the texts of a row's cells, whole, in the order in which they are shown */
+/** @param cells returns the full text of a row's cells, in display order */
 export function copiedText(
   selection: Range,
   all: Element,
@@ -23,7 +23,7 @@ export function copiedText(
   return lines.join('\n')
 }
 
-/** The row that holds a node of the document. */
+/** The row that contains a DOM node. */
 export const rowAt = (node: Node | null): HTMLElement | null =>
   (node instanceof Element ? node : (node?.parentElement ?? null))?.closest<HTMLElement>('[data-index]') ??
   null
@@ -33,7 +33,7 @@ export const indexOf = (row: HTMLElement): number => Number(row.dataset['index']
 function selectedCells(selection: Range, row: Element, whole: readonly string[]): readonly string[] {
   return [...row.querySelectorAll('[data-cell]')].map((cell, index) => {
     const part = selectedText(selection, cell)
-    // A long line is shown in part and copied whole
+    // A truncated line is copied in full.
     return part === cell.textContent ? (whole[index] ?? part) : part
   })
 }

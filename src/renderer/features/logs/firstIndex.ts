@@ -1,4 +1,4 @@
-/** The first index from `from` on, before `to`, at which something holds that holds for all after it, too; else `to`. */
+/** Binary search for the first index in [from, to) that satisfies a monotonic predicate. Returns `to` if none does. */
 export function firstIndex(from: number, to: number, holds: (index: number) => boolean): number {
   let low = from
   let high = to

@@ -11,11 +11,11 @@ it.each([
   ['foo|\\d+', []],
   ['(?:x|)y*', []],
   ['.*', []],
-])('a line with /%s/ holds one of %j', (text, texts) => {
+])('a line that matches /%s/ contains one of %j', (text, texts) => {
   expect(heldTexts({ text, isRegex: true, matchCase: true })).toEqual(texts)
 })
 
-it('leaves out letters whose capital a node would not know', () => {
+it('omits non-ASCII characters from a case-insensitive search', () => {
   expect(heldTexts({ text: 'Zähler läuft', isRegex: false, matchCase: false })).toEqual(['hler l'])
   expect(heldTexts({ text: 'Zähler', isRegex: false, matchCase: true })).toEqual(['Zähler'])
   expect(heldTexts({ text: 'é', isRegex: false, matchCase: false })).toEqual([])

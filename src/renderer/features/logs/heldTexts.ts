@@ -1,11 +1,11 @@
-// Which plain texts a line must hold to match a search, so that nodes can look for it without knowing its pattern.
+// Extracts the literal strings that a search requires, so that nodes can prefilter their logs with `grep -F`.
 import { RegExpParser, type AST } from '@eslint-community/regexpp'
 import type { LogSearch } from './searchHits.ts'
 
-/** More would be slower than reading the lines here. */
+/** With more literals, filtering on the node is slower than downloading the lines. */
 const most = 20
 
-/** One of these is in every line that matches. Empty: nothing can be said, so that every line must be looked at. */
+/** Every matching line contains at least one of these. Empty if no prefilter is possible. */
 export function heldTexts({ text, isRegex, matchCase }: LogSearch): readonly string[] {
   if (!isRegex) return bestOf([plainPart(text, matchCase)]) ?? []
   const pattern = new RegExpParser().parsePattern(text, 0, text.length)
@@ -13,7 +13,7 @@ export function heldTexts({ text, isRegex, matchCase }: LogSearch): readonly str
   return texts === null || texts.length > most ? [] : [...new Set(texts)]
 }
 
-/** Nodes tell capital letters from small ones only in ASCII: of other words, the longest part that is. */
+/** Case-insensitive grep on the nodes only works for ASCII, so this keeps the longest ASCII run. */
 function plainPart(text: string, matchCase: boolean): string {
   if (matchCase) return text
   const parts = text.split(/[^\x20-\x7e]+/)
@@ -34,7 +34,7 @@ function ofAlternative({ elements }: AST.Alternative, matchCase: boolean): reado
   }
   for (const element of elements) {
     if (element.type === 'Character') run += String.fromCodePoint(element.value)
-    // Between two letters stands nothing that takes room
+    // Assertions have zero width, so they do not end a run of characters.
     else if (element.type !== 'Assertion') {
       endRun()
       choices.push(ofElement(element, matchCase))
@@ -52,7 +52,7 @@ function ofElement(element: AST.Element, matchCase: boolean): readonly string[] 
   return null
 }
 
-/** The choice that leaves out the most lines: its shortest text is the longest. */
+/** Prefers the set whose shortest literal is longer, because it filters out more lines. */
 function better(a: readonly string[] | null, b: readonly string[] | null): readonly string[] | null {
   const shortest = (texts: readonly string[] | null): number =>
     texts === null ? 0 : Math.min(...texts.map((text) => text.length))

@@ -1,4 +1,4 @@
-// What has lines in a log, each with its colour: the tasks of one service, or the services of a log of several.
+// Builds the legend entries: tasks for a single service's log, or services for a combined log.
 import { byName } from '../../../shared/text/byName.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -6,15 +6,15 @@ import { formatPlural, shortId } from '../../ui/format.ts'
 import type { LogBuffer } from './logBuffer.ts'
 
 export interface LegendItem {
-  /** Of a task or a service. */
+  /** A task or service ID. */
   readonly id: string
-  /** Short, as in `api.1`. */
+  /** A short name, such as `api.1`. */
   readonly name: string
   /** The node of a task, or how many tasks a service has. */
   readonly note: string
   readonly lines: number
   readonly ended: boolean
-  /** CSS colour of its mark. */
+  /** A CSS color. */
   readonly colour: string
 }
 
@@ -22,7 +22,7 @@ const colourOf = (index: number): string => `var(--sd-chart-${(index % 6) + 1})`
 
 const endedPhases: ReadonlySet<Task['phase']> = new Set(['failed', 'complete', 'ended'])
 
-/** The tasks that have lines here, in order of slot. */
+/** The tasks with lines in the buffer, in slot order. */
 export function taskItems(
   buffer: LogBuffer,
   tasks: ReadonlyMap<string, Task>,
@@ -46,7 +46,7 @@ export function taskItems(
   })
 }
 
-/** These services, and those that were removed but have lines here. */
+/** Also includes removed services that still have lines in the buffer. */
 export function serviceItems(buffer: LogBuffer, services: readonly Service[]): readonly LegendItem[] {
   const isOneStack = new Set(services.map((service) => service.stack)).size === 1
   const removed = [...buffer.byService.keys()].filter((id) => !services.some((service) => service.id === id))
@@ -61,5 +61,5 @@ export function serviceItems(buffer: LogBuffer, services: readonly Service[]): r
   ].map((item, index) => ({ ...item, lines: buffer.byService.get(item.id) ?? 0, colour: colourOf(index) }))
 }
 
-/** `shop_api.3` → `api.3`, where the page's title names the stack already. */
+/** Shortens `shop_api.3` to `api.3`, for pages whose title already names the stack. */
 export const withoutStack = (name: string): string => name.replace(/^[^_]*_(?=.)/, '')

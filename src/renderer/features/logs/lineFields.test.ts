@@ -1,4 +1,3 @@
-// Fields of log lines as columns.
 import { expect, it } from 'vitest'
 import { columnsOf, fieldsOf, firstColumns } from './lineFields.ts'
 import { LogBuffer } from './logBuffer.ts'
@@ -35,7 +34,7 @@ it.each([
   expect(Object.fromEntries(read?.fields ?? [])).toEqual(fields)
 })
 
-it('names the cause of an error that its message leaves out', () => {
+it('extracts the cause of an error unless the message includes it', () => {
   const causes = linesOf([
     '{"level":"error","msg":"request failed","err":{"message":"timeout"}}',
     '{"level":"error","msg":"failed: timeout","error":"timeout"}',
@@ -51,7 +50,7 @@ it.each(['GET /?a=b 200', 'a=b', '{"msg":"cut', '[1,2]', 'level=info and then wo
   },
 )
 
-it('offers the fields that most lines have, and begins with those that tell lines apart', () => {
+it('sorts columns by frequency and defaults to those whose values vary', () => {
   const lines = linesOf([
     'plain',
     ...[200, 201, 502, 404].map((status, index) =>

@@ -1,23 +1,23 @@
-// Lines that programs write for machines, `{"msg":…}` or `msg=…`: their message, and the fields that can stand as columns.
+// Parses structured log lines (JSON or logfmt) into a message and fields that can be shown as columns.
 import type { ShownLine } from './logBuffer.ts'
 
 export interface LineFields {
-  /** What the line says in words; null where no field is meant for that. */
+  /** Null if the line has no message field. */
   readonly message: string | null
-  /** Of an error or a warning: what it came from, where a field says so and the message does not. */
+  /** The cause of an error or warning, if a field has it and the message does not repeat it. */
   readonly cause: string | null
-  /** By name, nested ones as in `user.id`; without the time and the level, which have columns of their own. */
+  /** Nested keys are flattened, as in `user.id`. Excludes the time and level, which have dedicated columns. */
   readonly fields: ReadonlyMap<string, string>
 }
 
 export interface LogColumn {
   readonly name: string
-  /** What stands in it, in short: `502, 201, 200`, `3 to 25,012` or `15 values`. */
+  /** A summary of the values: `502, 201, 200`, `3 to 25,012` or `15 values`. */
   readonly note: string
-  /** How many different values it has. */
+  /** The number of distinct values. */
   readonly distinct: number
   readonly isNumeric: boolean
-  /** Characters to make room for. */
+  /** In characters. */
   readonly width: number
 }
 
@@ -31,7 +31,7 @@ const shownElsewhere = new Set(
     messageNames,
   ),
 )
-/** The newest lines say which columns there are. */
+/** Columns are detected from this many recent lines. */
 const looksAt = 500
 const mostColumns = 20
 const mostFields = 200
@@ -51,12 +51,12 @@ export function fieldsOf(line: ShownLine): LineFields | null {
 
 const sayings = new WeakMap<ShownLine, string>()
 
-/** What an error or a warning says, without what differs each time, such as its time and request; else null. */
+/** Identifies repeats of an error or warning, ignoring varying fields such as the time. Null for other levels. */
 export function sayingOf(line: ShownLine): string | null {
   if (!isTrouble(line)) return null
   const known = sayings.get(line)
   if (known !== undefined) return known
-  // Its fields are not kept: there may be 200,000 such lines
+  // Bypasses the field cache, which would be too large for 200,000 lines.
   const fields = parse(line)
   const saying =
     fields === null || fields.message === null ? line.text : `${fields.message}\n${fields.cause ?? ''}`
@@ -101,7 +101,7 @@ function flatten(value: unknown, name: string, into: Map<string, string>): void 
 
 const pair = /([A-Za-z_][\w.-]*)=("(?:[^"\\]|\\.)*"|[^\s"]*)(?:\s+|$)/y
 
-/** `level=info msg="Configuration loaded"`, only where the whole line is written so. */
+/** Parses logfmt, such as `level=info msg="Configuration loaded"`. The whole line must be in that format. */
 function fromPairs(text: string): Map<string, string> | null {
   const fields = new Map<string, string>()
   const end = text.trimEnd().length
@@ -123,20 +123,19 @@ function unquoted(value: string): string {
 }
 
 export interface LogColumns {
-  /** Those that most lines have come first. */
+  /** Sorted by frequency, most common first. */
   readonly all: readonly LogColumn[]
-  /** Whether most lines have fields, so that columns help without being asked for. */
+  /** Whether most lines have fields. Columns are then enabled by default. */
   readonly isUsual: boolean
 }
 
-/** The columns that the newest of these lines offer. */
 export function columnsOf(lines: readonly ShownLine[]): LogColumns {
   const values = new Map<string, Map<string, number>>()
   let counted = 0
   let withFields = 0
   for (let index = lines.length - 1; index >= 0 && counted < looksAt; index--) {
     const line = lines[index]
-    // Traces go on from the line before them
+    // Stack frames belong to the preceding line.
     if (line === undefined || line.frame) continue
     counted += 1
     const fields = fieldsOf(line)
@@ -180,14 +179,14 @@ function noteOf(values: readonly string[], isNumeric: boolean): string {
   return `${format(Math.min(...numbers))} to ${format(Math.max(...numbers))}`
 }
 
-/** The columns to begin with: short ones that tell lines apart. */
+/** Picks narrow columns whose values vary. */
 export const firstColumns = (all: readonly LogColumn[]): readonly string[] =>
   all
     .filter(({ distinct, width }) => width < widest && distinct > 1)
     .slice(0, byItself)
     .map(({ name }) => name)
 
-/** Columns of a log that grows: they neither change places nor get narrower while they are read. */
+/** Keeps the layout stable as the log grows: columns never move or shrink. */
 export class GrowingColumns {
   #first: readonly string[] | null = null
   #isUsual = false

@@ -11,18 +11,18 @@ const search = (text: string, options: Partial<LogSearch> = {}): LogSearch => ({
 })
 const regex = { isRegex: true }
 
-describe('the hits in a line', () => {
+describe('findHits', () => {
   const hits = (line: string, ...asked: Parameters<typeof search>) =>
     findHits(expressionOf(search(...asked)), line)
 
-  it('are those of a text as it is typed', () => {
+  it('matches plain text literally', () => {
     expect(hits('a TimeOut b timeout', 'timeout')).toEqual([2, 9, 12, 19])
     expect(hits('a TimeOut b timeout', 'timeout', { matchCase: true })).toEqual([12, 19])
     expect(hits('f(x) [1].$', '(x) [1].$')).toEqual([1, 10])
     expect(hits('fine', 'timeout')).toBeNull()
   })
 
-  it('are those of a regular expression, which may match without a character', () => {
+  it('matches regular expressions, including empty matches', () => {
     expect(hits('timed out, refused', 'time(out|d out)|refused', regex)).toEqual([0, 9, 11, 18])
     expect(hits('any', '^', regex)).toEqual([])
   })
@@ -32,17 +32,17 @@ it.each([
   ['pay(ments', 'Unterminated group', 8],
   ['a)b', "Unmatched ')'", 0],
   ['*a', 'Nothing to repeat', 0],
-])('the pattern %s is wrong, and where', (text, reason, at) => {
+])('reports the error and its position in the pattern %s', (text, reason, at) => {
   expect(faultOf(search(text, regex))).toEqual({ reason, at })
   expect(faultOf(search(text))).toBeNull()
 })
 
-describe('a search in a log that grows', () => {
+describe('LineSearch', () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 
   let ended = 0
-  /** Answers at the next turn, and never to a pattern that takes for ever. */
+  /** Responds on the next tick, except to a pattern with catastrophic backtracking. */
   const start = (): Searcher => ({
     search({ search: asked, lines }, told) {
       told('begun')
@@ -66,7 +66,7 @@ describe('a search in a log that grows', () => {
       })),
     )
 
-  it('finds what comes later, and keeps the hits of the search before until it is through', () => {
+  it('searches new lines and keeps the previous results until a new search finishes', () => {
     const buffer = new LogBuffer()
     const lines = new LineSearch(start)
     const keys = () => [...lines.found.get().hits.keys()]
@@ -89,7 +89,7 @@ describe('a search in a log that grows', () => {
     expect(keys()).toEqual([])
   })
 
-  it('is ended where a pattern takes too long; the next one is searched', () => {
+  it('stops a pattern that takes too long and still runs the next search', () => {
     const buffer = new LogBuffer()
     const lines = new LineSearch(start)
     write(buffer, 'aaaa!')

@@ -1,26 +1,25 @@
-// Keeps the hits of a search up to date with a log that grows. The worker gets some lines at a time and is ended where it
-// does not answer in time.
+// Keeps search results up to date as a log grows. Lines are sent to a worker in batches, and the worker is terminated if
+// it does not respond in time.
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 import type { ShownLine } from './logBuffer.ts'
 import type { Hits, LogSearch } from './searchHits.ts'
 import type { SearchAnswer, SearchNews, SearchTask } from './searchWorker.ts'
 
 export interface Found {
-  /** By the key of the line. While another search runs, those of the search before. */
+  /** Matches by line key. The previous results remain until a new search finishes. */
   readonly hits: ReadonlyMap<number, Hits>
   readonly state: 'searching' | 'done' | 'stopped'
 }
 
 export interface Searcher {
-  /** One task at a time. */
+  /** Only one task may run at a time. */
   search(task: SearchTask, told: (news: SearchNews) => void): void
-  /** In the middle of a task, too. */
+  /** Also interrupts a running task. */
   end(): void
 }
 
-/** Milliseconds for one answer about a regular expression, from when it was begun. A text is found in good time. */
+/** Applies per batch, from when the worker starts it. Plain text searches need no timeout. */
 export const patience = 2_000
-/** Lines and characters at a time. */
 const mostLines = 5_000
 const mostCharacters = 1_000_000
 
@@ -35,7 +34,7 @@ export class LineSearch {
   #search: LogSearch | null = null
   #hits = new Map<number, Hits>()
   #waiting: ShownLine[] = []
-  /** The newest key that was taken; a line that came late has a newer one, too. */
+  /** The highest queued key. Keys follow arrival order, so late lines are not skipped. */
   #taken = -1
 
   constructor(startSearcher: () => Searcher) {
@@ -46,7 +45,7 @@ export class LineSearch {
     return this.#found
   }
 
-  /** Searches what was not searched yet. @param search the same object as long as it is the same search; null for none */
+  /** Searches any new lines. @param search must be referentially stable; null clears the search */
   look(search: LogSearch | null, lines: readonly ShownLine[]): void {
     if (search !== this.#search) {
       this.#search = search
@@ -71,7 +70,7 @@ export class LineSearch {
   }
 
   #begin(): void {
-    // Its answer would be that of another search
+    // The running task belongs to the previous search.
     if (this.#isBusy) this.#end()
     this.#hits = new Map()
     this.#waiting = []
@@ -122,7 +121,7 @@ export class LineSearch {
     this.#found.set({ hits: new Map(this.#hits), state: 'done' })
   }
 
-  /** Lines that the log dropped. */
+  /** Removes matches for lines that the buffer has dropped. */
   #forget(lines: readonly ShownLine[]): void {
     if (this.#hits.size <= lines.length * 1.5) return
     const kept = new Set(lines.map((line) => line.key))

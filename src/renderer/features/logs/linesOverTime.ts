@@ -1,4 +1,4 @@
-// How many lines were written when, by level: what stands above a log.
+// Computes the histogram above a log: line counts by time and level.
 import { firstIndex } from './firstIndex.ts'
 import type { ShownLine } from './logBuffer.ts'
 import { droppedSince } from './logView.ts'
@@ -15,14 +15,14 @@ export interface HistogramBin {
 
 type IsHit = ((line: ShownLine) => boolean) | null
 
-/** The histogram of lines that grow: with the same search, only those that are new are looked at. */
+/** Processes only new lines while the search is unchanged. */
 export class GrowingHistogram {
   #lines: readonly ShownLine[] = []
   #isHit: IsHit = null
-  /** Of each kind: how many lines there were before each line, and one number more for the end. */
+  /** Prefix sums: the number of lines of each kind before each index, with a final entry for the total. */
   #before: Record<Kind, number[]> = { error: [0], warn: [0], hit: [0] }
 
-  /** Lines by level in `bins` equal spans of time between the first and the last line; empty where there are no lines. */
+  /** Divides the time between the first and last line into `bins` equal intervals. Empty if there are no lines. */
   of(lines: readonly ShownLine[], bins: number, isHit: IsHit): readonly HistogramBin[] {
     this.#count(lines, isHit)
     const first = lines[0]

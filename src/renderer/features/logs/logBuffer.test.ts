@@ -14,7 +14,7 @@ const line = (at: string, text: string, taskId = 't1') => ({
 })
 
 describe('a log buffer', () => {
-  it('keeps lines in the order of their time stamps and counts those that came late', () => {
+  it('sorts lines by timestamp and counts late arrivals', () => {
     const buffer = new LogBuffer()
     buffer.append([line('2026-01-01T00:00:01.000000001Z', 'b'), line('2026-01-01T00:00:03Z', 'd')])
     buffer.append([line('2026-01-01T00:00:02Z', 'c'), line('2026-01-01T00:00:01Z', 'a')])
@@ -22,13 +22,13 @@ describe('a log buffer', () => {
     expect(buffer.late).toBe(2)
   })
 
-  it('keeps the order of arrival where stamps are equal', () => {
+  it('preserves arrival order for equal timestamps', () => {
     const buffer = new LogBuffer()
     buffer.append([line('2026-01-01T00:00:01Z', 'first'), line('2026-01-01T00:00:01Z', 'second')])
     expect(buffer.lines.map((each) => each.text)).toEqual(['first', 'second'])
   })
 
-  it('lets the oldest go beyond its bound, says how many, and its counts follow', () => {
+  it('drops the oldest lines beyond its limit and updates its counts', () => {
     const buffer = new LogBuffer(10)
     buffer.append(Array.from({ length: 5 }, (_, i) => line(`2026-01-01T00:00:0${i}Z`, 'ERROR x', 'old')))
     buffer.append(Array.from({ length: 10 }, (_, i) => line(`2026-01-01T00:01:0${i}Z`, 'fine', 'new')))
@@ -39,13 +39,13 @@ describe('a log buffer', () => {
     expect(buffer.byLevel.get('error')).toBeUndefined()
   })
 
-  it('takes terminal colours off, so that levels and searches see the words', () => {
+  it('strips ANSI colors before level detection and search', () => {
     const buffer = new LogBuffer()
     buffer.append([line('2026-01-01T00:00:01Z', '\u001B[31mERROR\u001B[0m no')])
     expect(buffer.lines[0]).toMatchObject({ text: 'ERROR no', level: 'error', colours: [0, 5, 1] })
   })
 
-  it('tells its subscribers once a batch', () => {
+  it('notifies subscribers once per batch', () => {
     const buffer = new LogBuffer()
     const told = vi.fn()
     const leave = buffer.subscribe(told)
@@ -57,8 +57,8 @@ describe('a log buffer', () => {
   })
 })
 
-describe('time stamps', () => {
-  it('compare to the nanosecond, whatever the number of digits', () => {
+describe('timestamps', () => {
+  it('compare to the nanosecond regardless of precision', () => {
     expect(compareStamps('2026-01-01T00:00:01.1Z', '2026-01-01T00:00:01.10Z')).toBe(0)
     expect(compareStamps('2026-01-01T00:00:01.100000001Z', '2026-01-01T00:00:01.1Z')).toBe(1)
     expect(compareStamps('2026-01-01T00:00:01Z', '2026-01-01T00:00:01.000000001Z')).toBe(-1)

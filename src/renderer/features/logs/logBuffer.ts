@@ -1,38 +1,38 @@
-// What the log view holds: the newest lines of one stream in time order, counted by task, service and level, bounded.
+// A bounded buffer of the latest log lines in time order, with counts by task, service and level.
 import type { LogLine } from '../../../shared/model/logLine.ts'
 import { isTraceFrame, logLevel, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { terminalLine, type TerminalLine } from '../../../shared/text/terminalLine.ts'
 
 export interface ShownLine extends LogLine, Pick<TerminalLine, 'colours'> {
-  /** Grows by one a line within one buffer; the key for lists and what a hit points to. */
+  /** A sequence number within the buffer. Used as the React key and to identify search matches. */
   readonly key: number
   readonly level: LogLevel
-  /** Goes on from the line before it (a stack trace) and may be folded into it. */
+  /** Whether this is a stack frame, which can be folded into the preceding line. */
   readonly frame: boolean
-  /** Milliseconds since 1970, for the histogram. */
+  /** The timestamp in epoch milliseconds. */
   readonly ms: number
 }
 
-/** More than this many lines would cost memory without helping anybody read; the oldest go first, and it is said. */
+/** Limits memory use. The oldest lines are dropped first, and the UI reports how many. */
 export const keptLines = 200_000
-/** Characters, for logs with very long lines. */
+/** A second limit, for logs with very long lines. */
 const keptCharacters = 50_000_000
 
-/** A mutable buffer with a version, so that a view subscribes once and thousands of lines a second cost one render. */
+/** Mutable and versioned, so that appending thousands of lines causes only one render. */
 export class LogBuffer {
   readonly lines: ShownLine[] = []
   readonly byTask = new Map<string, number>()
   readonly byService = new Map<string, number>()
   readonly byLevel = new Map<LogLevel, number>()
-  /** Lines that came after a later one and were put in their place. */
+  /** The number of lines that arrived out of order. */
   late = 0
-  /** Oldest lines that were let go. */
+  /** The number of old lines that were dropped. */
   dropped = 0
   version = 0
   private characters = 0
   private readonly listeners = new Set<() => void>()
   private readonly kept: number
-  /** Each line comes with strings of its own for the same few ids: one of each is kept. */
+  /** Interns IDs, because every incoming line has its own copies of the same few strings. */
   private readonly ids = new Map<string, string>()
   private nextKey = 0
 
@@ -40,7 +40,7 @@ export class LogBuffer {
     this.kept = kept
   }
 
-  /** Adds lines; those that are older than what stands are put where their time stamp belongs. */
+  /** Out-of-order lines are inserted by timestamp. */
   append(lines: readonly LogLine[]): void {
     for (const line of lines) this.place(line)
     this.trim()
@@ -66,7 +66,7 @@ export class LogBuffer {
   private place(line: LogLine): void {
     const { text, colours } = terminalLine(line.text)
     const shown: ShownLine = {
-      // One by one: a spread is slower, and ten thousand lines may come each second.
+      // Listing the fields is faster than a spread, which matters at 10,000 lines per second.
       seq: line.seq,
       at: line.at,
       stream: line.stream,
@@ -101,7 +101,7 @@ export class LogBuffer {
   }
 
   private trim(): void {
-    // A fiftieth at a time: cutting one line off the front for each new one would move the whole array every time.
+    // Trim in steps of 2%. Removing one line per append would shift the whole array each time.
     if (this.lines.length <= this.kept * 1.02 && this.characters <= keptCharacters * 1.02) return
     let count = 0
     while (this.lines.length - count > this.kept || this.characters > keptCharacters) {
@@ -123,12 +123,12 @@ export class LogBuffer {
   }
 }
 
-/** Nanosecond stamps of one length compare as text; that keeps what a Date would round away. */
+/** Compares timestamps as text, because `Date` would lose the nanoseconds. */
 function isAfter(earlier: ShownLine | undefined, later: ShownLine): boolean {
   return earlier !== undefined && compareStamps(earlier.at, later.at) > 0
 }
 
-/** Compares two RFC 3339 UTC stamps with any number of fraction digits. */
+/** Compares two RFC 3339 UTC timestamps of any precision. */
 export function compareStamps(a: string, b: string): number {
   if (a.length === b.length) return a === b ? 0 : a < b ? -1 : 1
   const [secondsA = '', fractionA = ''] = a.replace(/Z$/, '').split('.')

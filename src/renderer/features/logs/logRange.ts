@@ -1,16 +1,15 @@
-// How far back a log is read: by lines, by time, or all of it.
 import type { LogQuery } from '../../../shared/contract/logs.ts'
 
 export interface LogRange {
   readonly tail: LogQuery['tail']
-  /** A duration back from now or an ISO time; null: no bound by time. */
+  /** A duration before now, an ISO timestamp, or null for no time limit. */
   readonly since: string | null
-  /** Only lines that hold one of these texts, found on the nodes; the log is not followed then. */
+  /** Set for a history search. The nodes return only lines that contain one of these strings, and following is off. */
   readonly found?: { readonly holds: readonly string[]; readonly matchCase: boolean }
 }
 
 export const firstRange: LogRange = { tail: 500, since: null }
-/** Of several services: some may say as much in a minute as others in a day. */
+/** Combined logs are limited by time, because services log at very different rates. */
 export const firstRangeTogether: LogRange = { tail: 'all', since: '15m' }
 export const allLines: LogRange = { tail: 'all', since: null }
 
@@ -23,7 +22,6 @@ export const rangePresets: readonly { readonly label: string; readonly range: Lo
   { label: 'Everything', range: allLines },
 ]
 
-/** How far back the nodes can be searched. */
 export const searchedPasts: readonly { readonly label: string; readonly since: string | null }[] = [
   { label: 'Last hour', since: '1h' },
   { label: 'Last 24 h', since: '24h' },
@@ -31,13 +29,13 @@ export const searchedPasts: readonly { readonly label: string; readonly since: s
   { label: 'Everything', since: null },
 ]
 
-/** As in `last 24 h`. */
+/** For example, `last 24 h`. */
 export const pastLabel = (since: string | null): string =>
   searchedPasts.find((each) => each.since === since)?.label.toLowerCase() ?? ''
 
-/** The range in words, as in `Last 15 min` or `200 lines since 2h`. */
+/** For example, `Last 15 min` or `200 lines since 2h`. */
 export function rangeLabel(range: LogRange): string {
-  if (range.found !== undefined) return `Found, ${pastLabel(range.since)}`
+  if (range.found !== undefined) return `Matches, ${pastLabel(range.since)}`
   const preset = rangePresets.find(
     ({ range: each }) => each.tail === range.tail && each.since === range.since,
   )

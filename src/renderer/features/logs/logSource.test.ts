@@ -41,7 +41,7 @@ function sourceOf(...answers: readonly (() => AsyncGenerator<LogItem>)[]) {
 async function* nothing(): AsyncGenerator<LogItem> {}
 
 describe('reading a log', () => {
-  it('fills the buffer, says when it is live and when every task has ended', async () => {
+  it('fills the buffer and reports the end of the stream', async () => {
     const { source } = sourceOf(async function* () {
       yield lines(['2026-01-01T00:00:01Z', 'a'])
       yield { kind: 'live' }
@@ -51,7 +51,7 @@ describe('reading a log', () => {
     expect(source.buffer.lines.map((each) => each.text)).toEqual(['a'])
   })
 
-  it('goes on after its last line when the wire is back, without a line twice', async () => {
+  it('resumes after a reconnect without duplicate lines', async () => {
     const { source, wire, read } = sourceOf(
       async function* () {
         yield lines(['2026-01-01T00:00:01Z', 'a'], ['2026-01-01T00:00:02Z', 'b'])
@@ -76,7 +76,7 @@ describe('reading a log', () => {
     expect(source.status.get().error).toBeNull()
   })
 
-  it('loses no line of a node whose clock lags behind the others', async () => {
+  it('does not lose lines from a node with a slow clock', async () => {
     const { source, wire, read } = sourceOf(
       async function* () {
         yield linesOf('slow', ['2026-01-01T00:00:01Z', 's1'])
@@ -97,7 +97,7 @@ describe('reading a log', () => {
     expect(read.mock.calls[1]?.[0]).toMatchObject({ since: '2026-01-01T00:00:01Z' })
   })
 
-  it('stops at any other error and keeps what was read', async () => {
+  it('stops on any other error and keeps the buffered lines', async () => {
     const { source, read } = sourceOf(async function* () {
       yield lines(['2026-01-01T00:00:01Z', 'a'])
       throw new AppError('engine.notFound', 'There is no service s.')
@@ -108,7 +108,7 @@ describe('reading a log', () => {
     expect(read).toHaveBeenCalledTimes(1)
   })
 
-  it('takes nothing more once stopped', async () => {
+  it('ignores lines after it is stopped', async () => {
     let release = () => {}
     const gate = new Promise<void>((resolve) => {
       release = resolve

@@ -1,4 +1,4 @@
-// Reads one log into a buffer and keeps reading; after a lost wire it goes on where it stopped.
+// Streams a log into a buffer, and resumes where it stopped after a reconnect.
 import type { Client } from '../../../shared/contract/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { LogQuery } from '../../../shared/contract/logs.ts'
@@ -15,14 +15,14 @@ export type LogTarget = LogQuery['target']
 type Unreadable = Omit<Extract<LogItem, { kind: 'unreadable' }>, 'kind'>
 
 export interface LogStatus {
-  /** `reading` the past, `live`, `ended` because every task has, or `failed`. */
+  /** `reading` means that the history is loading. `ended` means that every task has stopped. */
   readonly state: 'reading' | 'live' | 'ended' | 'failed'
   readonly error: AppErrorData | null
-  /** What the stream said of itself, newest last. */
+  /** Notices from the stream, newest last. */
   readonly notes: readonly string[]
-  /** Tasks that may have lines here, ended ones too, by id. */
+  /** All tasks that may have lines in this log, including stopped tasks, by ID. */
   readonly tasks: ReadonlyMap<string, Task>
-  /** Services whose log driver keeps nothing to read: why, and the command that changes it. */
+  /** Services whose log driver cannot be read, each with an explanation and a command that fixes it. */
   readonly unreadable: readonly Unreadable[]
 }
 
@@ -35,10 +35,8 @@ export interface LogSourceOptions {
 }
 
 const keptNotes = 5
-/** Milliseconds. */
 const turnMs = 8
 
-/** One reading of one log, with its buffer and how it stands. */
 export class LogSource {
   readonly buffer = new LogBuffer()
   readonly status = liveValue<LogStatus>({
@@ -55,7 +53,7 @@ export class LogSource {
     this.options = options
   }
 
-  /** Begins reading. Returns the stop. */
+  /** @returns a function that stops reading */
   start(): () => void {
     const stop = new AbortController()
     void this.keepReading(stop.signal)
@@ -73,7 +71,7 @@ export class LogSource {
         const cause = errorData(error)
         this.tell({ state: 'failed', error: cause })
         if (cause.code !== 'rpc.disconnected') return
-        // The wire heals by itself; the log then goes on after its last line.
+        // The transport reconnects automatically. Reading then resumes after the last line.
         await wireOpen(this.options.wire, signal)
         this.tell({ state: 'reading', error: null })
       }
@@ -109,7 +107,7 @@ export class LogSource {
     }
   }
 
-  /** Lines that come many at once are taken in several turns, so that keys and frames come between. */
+  /** Yields during bursts so that input and rendering are not blocked. */
   private async rest(): Promise<void> {
     if (performance.now() - this.turnBegan < turnMs) return
     await new Promise((resolve) => setTimeout(resolve))
@@ -120,7 +118,7 @@ export class LogSource {
     const { tasks, notes, unreadable } = this.status.get()
     if (item.kind === 'lines') {
       this.buffer.append(item.lines.filter(isNew))
-      // What writes now can be read again
+      // A service that produces lines is readable again.
       const left = unreadable.filter(({ serviceId }) =>
         item.lines.every((line) => line.serviceId !== serviceId),
       )
@@ -137,7 +135,7 @@ export class LogSource {
   }
 }
 
-/** Where one task's one stream stands: its newest stamp, and the texts that bear it. */
+/** The read position in one task's stdout or stderr: the newest timestamp and the lines that have it. */
 interface Standing {
   readonly at: string
   readonly texts: ReadonlySet<string>
@@ -145,7 +143,7 @@ interface Standing {
 
 const sourceOf = (line: LogLine): string => `${line.taskId} ${line.stream}`
 
-/** Each task's own clock stamps its lines, so how far it was read is known a task and stream at a time. */
+/** Node clocks differ, so the position is tracked per task and stream. */
 function standingOf(lines: readonly LogLine[]): ReadonlyMap<string, Standing> {
   const standing = new Map<string, { at: string; texts: Set<string> }>()
   for (const line of lines) {
@@ -158,7 +156,7 @@ function standingOf(lines: readonly LogLine[]): ReadonlyMap<string, Standing> {
   return standing
 }
 
-/** `since` includes its own moment and begins for all tasks at the slowest clock: what stands already is left out. */
+/** A resumed stream repeats lines, because `since` is inclusive and follows the slowest clock. */
 function isNewTo(standing: ReadonlyMap<string, Standing>): (line: LogLine) => boolean {
   return (line) => {
     const known = standing.get(sourceOf(line))
@@ -168,10 +166,10 @@ function isNewTo(standing: ReadonlyMap<string, Standing>): (line: LogLine) => bo
   }
 }
 
-/** Clocks of one swarm are never further apart than this, and a task that ended long ago has nothing to add. */
+/** Older positions are assumed to belong to stopped tasks rather than to slow clocks. */
 const clockSlackMs = 300_000
 
-/** From where to read on: the oldest of the newest stamps, as far as clocks may lag. */
+/** Returns the oldest read position that is within the maximum clock skew. */
 function resumeFrom(standing: ReadonlyMap<string, Standing>, newest: ShownLine): string {
   const bound = new Date(newest.ms - clockSlackMs).toISOString()
   const oldest = [...standing.values()]

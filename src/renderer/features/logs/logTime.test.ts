@@ -5,8 +5,8 @@ import { axisTicks, dayStarts, fileTime, lineTime } from './logTime.ts'
 const at = (day: number, hour: number, minute = 0, second = 0): number =>
   new Date(2026, 11, day, hour, minute, second).getTime()
 
-describe('the times of a log', () => {
-  it('have their date where lines are of several days, and where the only day is not today', () => {
+describe('log timestamps', () => {
+  it('include the date unless all lines are from today', () => {
     const starts = (of: readonly number[], now: number) => [
       ...dayStarts(of.length, (index) => of[index] ?? 0, now),
     ]
@@ -18,7 +18,7 @@ describe('the times of a log', () => {
     expect(lineTime(at(19, 10) + 7, false)).toBe('10:00:00.007')
   })
 
-  it('name a file to the minute', () => expect(fileTime(at(22, 7, 12, 59))).toBe('2026-12-22T0712'))
+  it('have minute precision in file names', () => expect(fileTime(at(22, 7, 12, 59))).toBe('2026-12-22T0712'))
 })
 
 describe('the axis', () => {

@@ -1,5 +1,4 @@
-// Times of log lines and of the axis above them, in the user's time zone. Lines are written by hand: Intl takes ten
-// times as long a line.
+// Formats log timestamps and histogram ticks in the user's time zone. Line timestamps avoid Intl, which is ten times slower.
 import { firstIndex } from './firstIndex.ts'
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
@@ -26,22 +25,22 @@ function shortDate(ms: number): string {
 /** `Saturday 19 December 2026`. */
 export const fullDate = (ms: number): string => longDate.format(ms)
 
-/** `14:05:01`, with the date where it is not that of `beside`. */
+/** `14:05:01`, preceded by the date if `reference` is on another day. */
 export function spanTime(ms: number, beside: number): string {
   const at = new Date(ms)
   const time = `${minutes(at)}:${two(at.getSeconds())}`
   return startOfDay(ms) === startOfDay(beside) ? time : `${shortDate(ms)} ${time}`
 }
 
-/** The time in a file's name: `2026-12-22T0712`. */
+/** A timestamp for file names: `2026-12-22T0712`. */
 export function fileTime(ms: number): string {
   const at = new Date(ms)
   return `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}T${two(at.getHours())}${two(at.getMinutes())}`
 }
 
 /**
- * The indexes at which a day begins. Empty where all is of today, which needs no date.
- * @param timeOf of each of `count` lines in order, milliseconds since 1970 @param now
+ * Returns the indexes at which a new day starts. Empty if all lines are from today.
+ * @param timeOf returns a line's time in epoch milliseconds. The lines must be sorted.
  */
 export function dayStarts(
   count: number,
@@ -67,23 +66,23 @@ export interface Tick {
 const second = 1_000
 const minute = 60 * second
 const hour = 60 * minute
-const day = 24 * hour
+const DAY_MS = 24 * hour
 const steps = [
   ...[1, 2, 5, 10, 15, 30].map((each) => each * second),
   ...[1, 2, 5, 10, 15, 30].map((each) => each * minute),
   ...[1, 2, 3, 6, 12].map((each) => each * hour),
-  ...[1, 2, 7, 14, 30, 90, 365].map((each) => each * day),
+  ...[1, 2, 7, 14, 30, 90, 365].map((each) => each * DAY_MS),
 ]
 
-/** Round times on an axis, `most` at most; the date stands where the day changes, and first unless it is today. */
+/** Returns up to `maxTicks` round times. Labels include the date when the day changes, and on the first tick unless it is today. */
 export function axisTicks(from: number, to: number, most: number, now = Date.now()): readonly Tick[] {
-  const step = steps.find((each) => (to - from) / each <= most) ?? 365 * day
+  const step = steps.find((each) => (to - from) / each <= most) ?? 365 * DAY_MS
   const midnight = startOfDay(from)
   const times: number[] = []
-  if (step < day) {
+  if (step < DAY_MS) {
     for (let at = midnight + Math.ceil((from - midnight) / step) * step; at <= to; at += step) times.push(at)
   } else {
-    for (let at = midnight; at <= to; at = new Date(at).setDate(new Date(at).getDate() + step / day))
+    for (let at = midnight; at <= to; at = new Date(at).setDate(new Date(at).getDate() + step / DAY_MS))
       if (at >= from) times.push(at)
   }
   if (times.length === 0) times.push(from)
@@ -91,7 +90,7 @@ export function axisTicks(from: number, to: number, most: number, now = Date.now
   return times.map((at) => {
     const isNewDay = startOfDay(at) !== before
     before = startOfDay(at)
-    if (step >= day) return { at, label: shortDate(at) }
+    if (step >= DAY_MS) return { at, label: shortDate(at) }
     const time =
       step < minute ? `${minutes(new Date(at))}:${two(new Date(at).getSeconds())}` : minutes(new Date(at))
     return { at, label: isNewDay ? `${shortDate(at)} ${time}` : time }

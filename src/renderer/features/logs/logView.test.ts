@@ -33,14 +33,14 @@ function linesOf(...entries: readonly (readonly [second: number, text: string, t
 const hitsIn = (lines: readonly ShownLine[], text: string) =>
   new Map(lines.filter((line) => line.text.toLowerCase().includes(text)).map((line) => [line.key, []]))
 
-describe('the view of a log', () => {
-  it('shows every line and no hit without a filter', () => {
+describe('logView', () => {
+  it('shows every line without a filter', () => {
     const view = logView(linesOf([1, 'a'], [2, 'b']), all)
     expect(view.rows.map((row) => row.line.text)).toEqual(['a', 'b'])
     expect(view.hits).toEqual([])
   })
 
-  it('points at the rows with a hit, and shows only them where asked', () => {
+  it('lists the matching rows and can hide the others', () => {
     const lines = linesOf([1, 'Timeout'], [2, 'fine'], [3, 'a timeout'])
     const hits = hitsIn(lines, 'timeout')
     expect(logView(lines, { ...all, hits }).hits).toEqual([0, 2])
@@ -59,7 +59,7 @@ describe('the view of a log', () => {
     expect(texts({ hidden: new Set(['of t2']) })).toEqual(['ERROR no'])
   })
 
-  it('folds a stack trace after its first frame, and keeps traces of two tasks apart', () => {
+  it('folds each task’s stack trace separately after its first frame', () => {
     const frame = '    at f (/a.js:1:1)'
     const lines = linesOf(
       [1, 'ERROR a', 't1'],
@@ -87,7 +87,7 @@ describe('the view of a log', () => {
     ])
   })
 
-  it('folds errors that say the same, whatever else their fields hold', () => {
+  it('folds errors with the same message and cause, ignoring other fields', () => {
     const failed = (path: string, error: string) =>
       JSON.stringify({ level: 'error', msg: 'request failed', error, path })
     const lines = linesOf(
@@ -106,13 +106,13 @@ describe('the view of a log', () => {
     expect(repeats({ foldTraces: false })).toHaveLength(6)
   })
 
-  it('shows a folded frame where the search hits it', () => {
+  it('shows a folded frame if it matches the search', () => {
     const lines = linesOf([1, 'ERROR a'], [2, '    at f (/a.js:1:1)'], [3, '    at needle (/a.js:1:1)'])
     expect(logView(lines, { ...all, hits: hitsIn(lines, 'needle') }).hits).toEqual([2])
   })
 })
 
-it('a view that grows is as one made anew, also where a line comes late or the oldest are dropped', () => {
+it('incremental updates match a full rebuild, even with late or dropped lines', () => {
   const frame = '    at f (/a.js:1:1)'
   const buffer = new LogBuffer(8)
   const growing = new GrowingView()
@@ -134,7 +134,7 @@ it('a view that grows is as one made anew, also where a line comes late or the o
   expect(growing.of([...buffer.lines], { ...all, foldTraces: false }).rows).toHaveLength(8)
 })
 
-it('a click on a level shows only that one, a second click all again; a held key adds it', () => {
+it('a click selects one level, a second click selects all, and a modifier key adds a level', () => {
   const errors = chosenLevels(new Set(), 'error', false)
   expect([...errors]).toEqual(['error'])
   expect([...chosenLevels(errors, 'warn', false)]).toEqual(['warn'])
@@ -144,11 +144,11 @@ it('a click on a level shows only that one, a second click all again; a held key
 
 describe('the histogram', () => {
   const histogram = (...of: Parameters<GrowingHistogram['of']>) => new GrowingHistogram().of(...of)
-  it('counts every line once, the last one too', () => {
+  it('counts every line once, including the last', () => {
     const bins = histogram(linesOf([0, 'ERROR'], [5, 'x'], [10, 'x']), 4, null)
     expect(bins.map((bin) => bin.counts.rest + bin.counts.error)).toEqual([1, 1, 0, 1])
   })
-  it('tells apart what matches a search', () => {
+  it('counts search matches separately', () => {
     const lines = linesOf([0, 'ERROR a'], [0, 'ERROR b'], [0, 'b'])
     expect(histogram(lines, 1, (line) => line.text.endsWith('b'))[0]?.counts).toEqual({
       error: 1,
@@ -157,14 +157,14 @@ describe('the histogram', () => {
       rest: 1,
     })
   })
-  it('is empty without lines and whole with one', () => {
+  it('handles zero lines and a single line', () => {
     expect(histogram([], 4, null)).toEqual([])
     expect(histogram(linesOf([0, 'x']), 4, null)[0]!.counts.rest).toBe(1)
   })
 })
 
-describe('hits within a line', () => {
-  it('are cut out in their own case', () => {
+describe('splitHits', () => {
+  it('splits at the matches and preserves their case', () => {
     expect(splitHits('a TimeOut b timeout', [2, 9, 12, 19])).toEqual([
       { text: 'a ', hit: false, from: 0 },
       { text: 'TimeOut', hit: true, from: 2 },
@@ -174,13 +174,13 @@ describe('hits within a line', () => {
   })
 })
 
-it('a download holds stamp, task, stream and text of each line', () => {
+it('a download contains the timestamp, task, stream and text of each line', () => {
   expect(logText(linesOf([1, 'hello']), all, () => 'web.1')).toBe(
     '2026-01-01T00:00:01Z\tweb.1\tstdout\thello\n',
   )
 })
 
-it('a download holds the frames that are folded on the screen, and no task that is hidden', () => {
+it('a download includes folded frames but not hidden tasks', () => {
   const lines = linesOf(
     [1, 'Error: x'],
     [2, '    at a (a.js:1:1)'],

@@ -1,4 +1,4 @@
-// Which of the buffered lines are shown, and where the search hits are. Pure: the view only draws what this says.
+// Applies filters, folding and search matches to the buffered lines to produce the rows to render.
 import { cutMark } from '../../../shared/model/logLine.ts'
 import { sayingOf } from './lineFields.ts'
 import type { ShownLine } from './logBuffer.ts'
@@ -6,27 +6,26 @@ import type { LogLevel } from '../../../shared/text/logLevel.ts'
 import type { Hits } from './searchHits.ts'
 
 export interface LogFilter {
-  /** What the search found, by the key of the line. */
+  /** Search matches by line key. */
   readonly hits: ReadonlyMap<number, Hits>
-  /** Hides lines without a hit. */
   readonly onlyHits: boolean
-  /** Only lines of these levels, with their stack traces; empty: all. */
+  /** The levels to show, including their stack traces. Empty shows all levels. */
   readonly levels: ReadonlySet<LogLevel>
   /** Ids of tasks and services to hide. */
   readonly hidden: ReadonlySet<string>
-  /** Folds stack traces, and errors and warnings that repeat the one before. */
+  /** Folds stack traces and consecutive identical errors or warnings. */
   readonly foldTraces: boolean
   /** Traces and repeats that the user opened, by the key of their first line. */
   readonly opened: ReadonlySet<number>
-  /** Only lines of this span of milliseconds since 1970; null: all. */
+  /** The time range to show, in epoch milliseconds. Null shows all lines. */
   readonly span: { readonly from: number; readonly to: number } | null
 }
 
 export interface LogRow {
   readonly line: ShownLine
-  /** Frames folded into this row; 0 where none are. */
+  /** The number of stack frames folded into this row. */
   readonly folded: number
-  /** Lines after it that say the same, folded into this row. */
+  /** The number of repeated lines folded into this row. */
   readonly repeats: number
 }
 
@@ -34,14 +33,14 @@ export interface LogView {
   readonly rows: readonly LogRow[]
   /** Indexes into rows. */
   readonly hits: readonly number[]
-  /** How many lines they are, with those that are folded. */
+  /** The number of lines, including folded lines. */
   readonly lines: number
 }
 
-/** One frame of a folded trace stays in sight; the rest are counted behind it. */
+/** The number of frames that a folded stack trace still shows. */
 const framesInSight = 1
 
-/** The levels to show after a click on one: only it, or all again; with a key held it is added or taken out. */
+/** A click selects only that level, and a second click selects all levels. With a modifier key, it toggles the level. */
 export function chosenLevels(
   before: ReadonlySet<LogLevel>,
   level: LogLevel,
@@ -57,17 +56,17 @@ export function chosenLevels(
 export const logView = (lines: readonly ShownLine[], filter: LogFilter): LogView =>
   new GrowingView().of(lines, filter)
 
-/** The view of lines that grow: with the same filter, only those that are new are looked at. */
+/** Processes only new lines while the filter is unchanged. */
 export class GrowingView {
   #lines: readonly ShownLine[] = []
   #filter: LogFilter | null = null
   #rows: LogRow[] = []
   #hits: number[] = []
-  /** Lines in these rows, folded ones too. */
+  /** The number of lines, including folded lines. */
   #count = 0
-  /** Key of the first of the lines that say the same at the end. */
+  /** The key of the first line in the current run of repeats. */
   #run = -1
-  /** Lines of several tasks are interleaved, so each task has its own trace under way. */
+  /** Tracked per task, because lines from several tasks are interleaved. */
   #traces = new Map<string, { head: number; frames: number; row: number; hidden: boolean }>()
 
   of(lines: readonly ShownLine[], filter: LogFilter): LogView {
@@ -89,7 +88,7 @@ export class GrowingView {
     return { rows: [...this.#rows], hits: [...this.#hits], lines: this.#count }
   }
 
-  /** Takes out the rows of the oldest lines. */
+  /** Removes the rows for the oldest `count` lines. */
   #drop(count: number): void {
     let gone = 0
     for (let index = 0; index < count; index++) if (this.#rows[gone]?.line === this.#lines[index]) gone++
@@ -143,7 +142,6 @@ export class GrowingView {
   }
 }
 
-/** Whether an error or a warning repeats the one before. */
 function saysTheSame(before: ShownLine, line: ShownLine): boolean {
   if (before.frame || before.level !== line.level || before.serviceId !== line.serviceId) return false
   const saying = sayingOf(line)
@@ -151,8 +149,8 @@ function saysTheSame(before: ShownLine, line: ShownLine): boolean {
 }
 
 /**
- * How many of the oldest lines were dropped, where new ones were only added at the end; null where others are missing or some
- * were put in between.
+ * Returns how many lines were dropped from the front, provided that new lines were only appended. Returns null after any
+ * other change.
  */
 export function droppedSince(before: readonly ShownLine[], now: readonly ShownLine[]): number | null {
   const [first] = now
@@ -162,8 +160,7 @@ export function droppedSince(before: readonly ShownLine[], now: readonly ShownLi
 }
 
 /**
- * The text of a download: the lines that the filter lets through, folded frames too, one line each: stamp, task, stream
- * and text, tab-separated.
+ * Formats the filtered lines, including folded lines, for download: timestamp, task, stream and text, separated by tabs.
  */
 export function logText(
   lines: readonly ShownLine[],
@@ -175,17 +172,17 @@ export function logText(
     .join('')
 }
 
-/** The text to take along: where it was cut, that is said. */
+/** The text for copying or downloading, with a marker if the line was truncated. */
 export const wholeText = (line: ShownLine): string => (line.cut ? line.text + cutMark : line.text)
 
 export interface LinePart {
   readonly text: string
   readonly hit: boolean
-  /** Where it begins. */
+  /** The offset in the line. */
   readonly from: number
 }
 
-/** Splits a line around its hits, for marking. @param text the line or its beginning */
+/** Splits a line at its matches for highlighting. @param text the line or a prefix of it */
 export function splitHits(text: string, hits: Hits): readonly LinePart[] {
   const parts: LinePart[] = []
   let at = 0
@@ -201,7 +198,7 @@ export function splitHits(text: string, hits: Hits): readonly LinePart[] {
   return parts
 }
 
-/** Splits a text around these others, for marking what a search found elsewhere in its line. */
+/** Splits a field value at the strings that the search matched in the raw line, for highlighting. */
 export function splitTexts(text: string, found: ReadonlySet<string>): readonly LinePart[] {
   const hits: number[] = []
   for (let at = 0; found.size > 0 && at < text.length;) {

@@ -1,5 +1,5 @@
-// What a search finds in a line of a log. Regular expressions run in a worker (searchWorker.ts): one can take for ever, and
-// only a worker can be ended.
+// Finds search matches in a log line. Matching runs in a worker (searchWorker.ts), because a runaway regular expression
+// can only be stopped by terminating its thread.
 import { RegExpSyntaxError, RegExpValidator } from '@eslint-community/regexpp'
 
 export interface LogSearch {
@@ -8,17 +8,16 @@ export interface LogSearch {
   readonly matchCase: boolean
 }
 
-/** Where the hits of a line begin and end, in turns. Empty for a line that an empty hit matches, such as that of `^`. */
+/** Alternating start and end offsets. Empty if the line has only zero-length matches, as with `^`. */
 export type Hits = readonly number[]
 
-/** A line is marked at so many places at most. */
 const mostHits = 500
 
-/** @throws SyntaxError where faultOf has a fault */
+/** @throws SyntaxError if the pattern is invalid; check with `findPatternError` first */
 export const expressionOf = ({ text, isRegex, matchCase }: LogSearch): RegExp =>
   new RegExp(isRegex ? text : text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), matchCase ? 'g' : 'gi')
 
-/** The hits in a line, or null where it does not match. */
+/** Returns null if the line does not match. */
 export function findHits(expression: RegExp, line: string): Hits | null {
   const hits: number[] = []
   let found = 0
@@ -31,13 +30,12 @@ export function findHits(expression: RegExp, line: string): Hits | null {
 }
 
 export interface PatternFault {
-  /** As in `Unterminated group`. */
+  /** For example, `Unterminated group`. */
   readonly reason: string
-  /** The wrong character, from 0. */
+  /** The zero-based index of the offending character. */
   readonly at: number
 }
 
-/** What is wrong with a regular expression, or null. */
 export function faultOf(search: LogSearch): PatternFault | null {
   if (!search.isRegex) return null
   try {
@@ -49,7 +47,7 @@ export function faultOf(search: LogSearch): PatternFault | null {
   }
 }
 
-/** The browser does not say where a pattern is wrong. */
+/** The browser's SyntaxError has no position, so a separate parser finds it. */
 function faultIndex(pattern: string): number {
   try {
     new RegExpValidator().validatePattern(pattern)

@@ -1,4 +1,4 @@
-// Searches lines beside the page, so that no pattern can freeze it.
+// Searches log lines off the main thread so that a slow pattern cannot freeze the UI.
 import { expressionOf, findHits, type Hits, type LogSearch } from './searchHits.ts'
 
 export interface SearchTask {
@@ -6,7 +6,7 @@ export interface SearchTask {
   readonly lines: readonly string[]
 }
 export type SearchAnswer = readonly (Hits | null)[]
-/** `begun` before each answer: a worker may take a while to start. */
+/** `begun` precedes each response, so that worker startup does not count toward the timeout. */
 export type SearchNews = 'begun' | SearchAnswer
 
 const tell = (news: SearchNews): void => {

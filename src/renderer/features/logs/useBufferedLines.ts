@@ -1,13 +1,13 @@
-// Draws the buffer as it fills, the less often the longer that takes, and holds it still while the user has paused.
+// Takes snapshots of the log buffer for rendering. Updates are throttled by render time and stop while paused.
 import { startTransition, useEffect, useRef, useState } from 'react'
 import type { LogBuffer, ShownLine } from './logBuffer.ts'
 
 export interface BufferedLines {
-  /** A snapshot; replaced when lines came. */
+  /** A snapshot that is replaced when new lines arrive. */
   readonly lines: readonly ShownLine[]
-  /** Lines that came since the pause. */
+  /** The number of lines received while paused. */
   readonly waiting: number
-  /** They come far faster than anybody reads. */
+  /** Whether lines are arriving much faster than anyone could read them. */
   readonly isFlood: boolean
 }
 
@@ -17,20 +17,20 @@ interface Shown extends BufferedLines {
 }
 const nothing: BufferedLines = { lines: [], waiting: 0, isFlood: false }
 
-/** After a drawing the page rests so many times as long as that took, for whatever else the user does there. */
+/** After a render, wait this multiple of its duration to keep the UI responsive. */
 const rests = 3
-/** So many new lines at once are a flood that nobody reads: it is drawn in portions, and so many milliseconds apart. */
+/** A batch this large counts as a flood, which is rendered as a transition every FLOOD_INTERVAL_MS. */
 const floodLines = 200
 const floodMs = 250
 
 /** @param paused while true the snapshot stays as it is and only `waiting` grows */
 export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLines {
   const [shown, setShown] = useState<Shown>({ buffer, ...nothing, upTo: 0 })
-  /** When the last drawing began and ended. */
+  /** The start and end time of the last render. */
   const drawing = useRef({ from: 0, to: 0 })
   useEffect(() => {
     drawing.current.to = performance.now()
-    // oxlint-disable-next-line react/exhaustive-deps -- with each drawing
+    // oxlint-disable-next-line react/exhaustive-deps -- runs for each new snapshot
   }, [shown])
 
   useEffect(() => {
@@ -52,7 +52,7 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
       drawn = upTo()
       if (!isFlood) return show()
       startTransition(show)
-      // Its end is drawn, too.
+      // Render again later to detect the end of the flood.
       drawSoon()
     }
     const drawSoon = () => {
@@ -75,6 +75,6 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
       if (frame !== null) cancelAnimationFrame(frame)
     }
   }, [buffer, paused])
-  // Keys begin anew with each buffer: lines of the one before would be taken for those of this one
+  // Keys restart with each buffer, so lines from the previous buffer must not be returned.
   return shown.buffer === buffer ? shown : nothing
 }

@@ -1,4 +1,4 @@
-// The hits of a search in the lines at hand, found beside the page.
+// Searches the loaded log lines in a worker.
 import { useEffect, useMemo } from 'react'
 import { useLiveValue } from '../../api/cluster.ts'
 import type { LogBuffer, ShownLine } from './logBuffer.ts'
@@ -13,7 +13,7 @@ function startSearcher(): Searcher {
   return {
     search(task, told) {
       give = told
-      // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has none
+      // oxlint-disable-next-line unicorn/require-post-message-target-origin -- workers have no target origin
       worker.postMessage(task)
     },
     end: () => worker.terminate(),
@@ -21,7 +21,7 @@ function startSearcher(): Searcher {
 }
 
 export interface LineSearchState extends Found {
-  /** What is wrong with the pattern; the hits are then those of the last one that was right. */
+  /** If set, the matches are those of the last valid pattern. */
   readonly fault: PatternFault | null
 }
 
@@ -32,7 +32,7 @@ export function useLineSearch(
 ): LineSearchState {
   const wanted = useMemo(() => ({ text, isRegex, matchCase }), [text, isRegex, matchCase])
   const fault = useMemo(() => faultOf(wanted), [wanted])
-  // Keys begin anew with each buffer
+  // Keys restart with each buffer, so each buffer needs a new search.
   const search = useMemo(() => ({ buffer, lines: new LineSearch(startSearcher) }), [buffer]).lines
   useEffect(() => () => search.close(), [search])
   useEffect(() => {

@@ -1,4 +1,4 @@
-// The log of a target on the connection at hand; a new range or target begins a new reading.
+// Streams a target's log. Changing the range or the target restarts the stream.
 import { useEffect, useMemo, useState } from 'react'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useLiveValue } from '../../api/cluster.ts'
@@ -11,7 +11,7 @@ export interface LogStream extends LogStatus {
   readonly retry: () => void
 }
 
-/** @param target the same object as long as it is the same target */
+/** @param target must be referentially stable */
 export function useLogStream(connectionId: string, target: LogTarget, range: LogRange): LogStream {
   const { client, wire } = useApi()
   const [attempt, setAttempt] = useState(0)

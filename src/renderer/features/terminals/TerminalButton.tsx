@@ -1,4 +1,4 @@
-// Opens a terminal: in a row of tasks, on the page of a service, on the page of a node.
+// Buttons that open a terminal for a task, service or node.
 import { ActionIcon, Button, Menu, Tooltip } from '@mantine/core'
 import { IconTerminal2 } from '@tabler/icons-react'
 import { byName } from '../../../shared/text/byName.ts'
@@ -31,7 +31,7 @@ export function TaskTerminalButton({ task }: { readonly task: Task }) {
   )
 }
 
-/** At once where one task runs; else it asks in which. */
+/** Opens the terminal directly if only one task is running. Otherwise shows a menu of tasks. */
 export function ServiceTerminalButton({ serviceId }: { readonly serviceId: string }) {
   const connectionId = useConnectionId()
   const open = useOpenTerminal()

@@ -1,4 +1,4 @@
-// The dock of terminals at the bottom: over every page, and as it was after a reload.
+// The terminal dock at the bottom of every page. Its state survives reloads.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import {
   IconChevronDown,
@@ -35,14 +35,14 @@ import { terminalNote, terminalStatus } from './terminalWords.ts'
 import { useTerminals } from './useTerminals.ts'
 import classes from './Terminals.module.css'
 
-/** @param connectionId the cluster at hand; terminals of others say whose they are */
+/** @param connectionId the current cluster. Terminals in other clusters show their cluster's name. */
 export function TerminalDock({ connectionId }: { readonly connectionId: string | null }) {
   const all = useTerminals()
   const onPage = useLiveValue(terminalOnPage)
   const terminals = useMemo(() => all?.filter(({ id }) => id !== onPage) ?? null, [all, onPage])
   const { isOpen } = useLiveValue(dock)
   useDockKeys(terminals ?? [])
-  // No terminal, no dock, unless somebody asks for it.
+  // An empty dock is hidden unless the user opens it.
   if (terminals === null || (terminals.length === 0 && !isOpen)) return null
   return <Dock terminals={terminals} connectionId={connectionId} />
 }
@@ -105,7 +105,7 @@ function Dock({ terminals, connectionId }: DockProps) {
         {isOpen && current !== null && (
           <>
             <TerminalSettings key={current.id} terminal={current} />
-            <Tooltip label="Two side by side">
+            <Tooltip label="Split view">
               <ActionIcon
                 size="sm"
                 aria-label="Two terminals side by side"
@@ -170,15 +170,15 @@ function Dock({ terminals, connectionId }: DockProps) {
   )
 }
 
-/** Those that the dock remembers and that are still there, as their tabs stand; else the latest one. */
+/** Returns the saved terminals that still exist, in tab order. Falls back to the newest terminal. */
 function shownOf(terminals: readonly Terminal[], kept: readonly string[]): readonly Terminal[] {
   const shown = terminals.filter(({ id }) => kept.includes(id))
   return shown.length > 0 ? shown : terminals.slice(-1)
 }
 
-/** The dock's upper edge, to drag or to move with the arrow keys. */
+/** Resizes the dock by dragging or with the arrow keys. */
 function Edge({ height }: { readonly height: number }) {
-  /** Where the lower edge is while the upper one is dragged. */
+  /** The Y position of the dock's bottom edge during a drag. */
   const [from, setFrom] = useState<number | null>(null)
   const step = (event: Key) => {
     const by = { ArrowUp: 24, ArrowDown: -24 }[event.key]
@@ -208,7 +208,7 @@ function Edge({ height }: { readonly height: number }) {
   )
 }
 
-/** Asks first where a program runs in it. @param isLast the dock closes with it */
+/** Asks for confirmation if a program is running. @param isLast also closes the dock */
 export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void {
   const client = useClient()
   const close = async (terminal: Terminal): Promise<void> => {
@@ -221,7 +221,7 @@ export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void 
     if (program === null) return end()
     openDialog(`Close the terminal in ${name}?`, (dialog) => (
       <ConfirmForm
-        intro={`${program} is still running there. Closing the terminal ends it.`}
+        intro={`${program} is still running. Closing the terminal will stop it.`}
         confirm="Close terminal"
         destructive
         onClose={dialog.close}
@@ -239,7 +239,7 @@ function tellUnlessGone(error: unknown): void {
   if (!(error instanceof AppError && error.code === 'terminal.notFound')) tellFailure(error)
 }
 
-/** Ctrl+` shows and hides the dock, Alt+1 to 9 (⌘1 to 9 on a Mac) choose a terminal, F6 goes between the terminal and the page. */
+/** Ctrl+` toggles the dock, Alt+1–9 (⌘1–9 on a Mac) selects a terminal, and F6 moves focus between terminal and page. */
 function useDockKeys(terminals: readonly Terminal[]): void {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     const { isOpen, shown } = dock.get()

@@ -1,4 +1,4 @@
-// Stands over a terminal whose shell is over, or whose node does not answer: why, and how to go on. What it showed stays readable.
+// The banner for a terminal whose shell has exited or whose node is not responding. The output stays readable.
 import { Button } from '@mantine/core'
 import { IconRefresh, IconTerminal2 } from '@tabler/icons-react'
 import { Link } from 'react-router'
@@ -24,9 +24,9 @@ export function TerminalEnd({ terminal }: { readonly terminal: Terminal }) {
         <StatusGlyph status={terminalStatus(terminal)} size={14} />
         <span className={classes.why}>
           <b>
-            {node} has not answered since {formatClock(state.silentSince)}.
+            {node} has not responded since {formatClock(state.silentSince)}.
           </b>{' '}
-          What runs here goes on, and what you type is sent once {node} answers.
+          Your commands keep running, and your input will be sent once {node} responds.
         </span>
       </div>
     )
@@ -53,7 +53,7 @@ export function TerminalEnd({ terminal }: { readonly terminal: Terminal }) {
             <b>{state.error.message}</b> {state.error.hint}
           </>
         ) : (
-          <b>{state.code === null ? 'The shell ended.' : `The shell ended with exit code ${state.code}.`}</b>
+          <b>{state.code === null ? 'The shell exited.' : `The shell exited with code ${state.code}.`}</b>
         )}
       </span>
       {isUnlinked && (

@@ -1,4 +1,4 @@
-// One terminal with what is to say at its end: in the dock, or on the page of its task.
+// A terminal with its status banner, used in the dock and on task pages.
 import { lazy, Suspense } from 'react'
 import type { Terminal } from '../../../shared/model/terminal.ts'
 import { TerminalEnd } from './TerminalEnd.tsx'

@@ -1,4 +1,4 @@
-// What a terminal shows, drawn by xterm. The program owns the terminal: this is one view of it, and may come and go.
+// Renders a terminal with xterm. The main process owns the session, so this view can mount and unmount freely.
 import '@xterm/xterm/css/xterm.css'
 import { ActionIcon, TextInput, useComputedColorScheme } from '@mantine/core'
 import { FitAddon } from '@xterm/addon-fit'
@@ -53,7 +53,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
     const element = place.current
     if (element === null) return undefined
     const xterm = new Xterm({
-      allowProposedApi: true, // highlights of the search
+      allowProposedApi: true, // Required for search highlights.
       fontFamily: font,
       fontSize: dock.get().fontSize,
       lineHeight: 1.1,
@@ -99,7 +99,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
         onItem: (item) => {
           if (item.kind === 'screen') {
             xterm.reset()
-            // Drawn as wide as it was written, then fitted in.
+            // Restore the snapshot at its original size, then fit it to the container.
             xterm.resize(item.size.cols, item.size.rows)
           }
           return new Promise<void>((resolve) => {
@@ -123,7 +123,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
         },
       })
     }
-    // The width of a letter is measured once.
+    // xterm measures the character width only once, so wait for the font.
     void Promise.allSettled([document.fonts?.load(`12px ${font}`)]).then(open)
     return () => {
       isGone = true
@@ -213,13 +213,13 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
         {text === '' || hits === null
           ? ''
           : hits.count === 0
-            ? 'No hits'
+            ? 'No matches'
             : `${hits.index + 1} of ${hits.count}`}
       </span>
-      <ActionIcon size="xs" aria-label="Previous hit" onClick={() => find(text, -1)}>
+      <ActionIcon size="xs" aria-label="Previous match" onClick={() => find(text, -1)}>
         <IconChevronUp size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
-      <ActionIcon size="xs" aria-label="Next hit" onClick={() => find(text, 1)}>
+      <ActionIcon size="xs" aria-label="Next match" onClick={() => find(text, 1)}>
         <IconChevronDown size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
       <ActionIcon size="xs" aria-label="Close the search" onClick={onClose}>
@@ -229,7 +229,7 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
   )
 }
 
-/** Keys belong to the shell, Tab, Esc and Ctrl+K too: none reaches the page but those of the dock. */
+/** The shell receives all keys, including Tab, Esc and Ctrl+K. Only dock shortcuts reach the page. */
 function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): boolean {
   if (isDockKey(event)) return false
   const step = fontStep(event)
@@ -249,17 +249,16 @@ function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): bo
   return false
 }
 
-/** Nothing is selected then, so that the next Ctrl+C interrupts. */
+/** Also clears the selection, so that the next Ctrl+C interrupts. */
 function copySelection(xterm: Xterm): void {
   if (!xterm.hasSelection()) return
   navigator.clipboard.writeText(xterm.getSelection()).catch(tellFailure)
   xterm.clearSelection()
 }
 
-/** In the user's browser, which learns nothing of this page. */
 const openLink = (address: string): void => void window.open(address, '_blank', 'noopener,noreferrer')
 
-/** Programs can give a text any address, so it is shown first. */
+/** A terminal hyperlink's text can differ from its URL, so show the URL first. */
 function askToOpen(address: string): void {
   openDialog('Open this link?', ({ close }) => (
     <ConfirmForm
@@ -274,7 +273,7 @@ function askToOpen(address: string): void {
   ))
 }
 
-/** Programs ask a terminal what it is and where its cursor stands; the program's own screen has answered already. */
+/** The headless terminal in the main process already answers device and cursor queries. This prevents a second reply. */
 function leaveAnswersToProgram({ parser }: Xterm): void {
   const taken = () => true
   for (const prefix of [undefined, '?'] as const)
@@ -286,7 +285,7 @@ function leaveAnswersToProgram({ parser }: Xterm): void {
   parser.registerDcsHandler({ intermediates: '$', final: 'q' }, taken)
 }
 
-/** The frame tells that the line to the program is lost; a terminal that was just closed needs no word. */
+/** The app already shows a lost connection, and errors for a closed terminal do not matter. */
 function tellUnlessLost(error: unknown): void {
   const isKnown =
     error instanceof AppError && (error.code === 'rpc.disconnected' || error.code === 'terminal.notFound')

@@ -1,4 +1,4 @@
-// How large the letters are; in a container which shell runs, and as whom: changing that starts a new one.
+// Sets the font size and, for containers, the shell and user. Changing the shell or user starts a new shell.
 import { ActionIcon, Autocomplete, Button, Popover, Tooltip, type ComboboxParsedItem } from '@mantine/core'
 import { IconMinus, IconPlus, IconSettings } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -30,7 +30,7 @@ export function TerminalSettings({ terminal }: { readonly terminal: Terminal }) 
       </Popover.Target>
       <Popover.Dropdown>
         <FontSize />
-        {/* A node has the login of its link, with that one's own shell. */}
+        {/* A node terminal always uses the connection's user and login shell. */}
         {terminal.target.kind === 'task' && <Form terminal={terminal} onDone={() => setOpen(false)} />}
       </Popover.Dropdown>
     </Popover>
@@ -53,7 +53,7 @@ function FontSize() {
   )
 }
 
-/** All of them, whatever stands in the field; shown when asked for. */
+/** Shows all options regardless of the input, and does not open on focus. */
 const choices = {
   openOnFocus: false,
   filter: ({ options }: { options: ComboboxParsedItem[] }) => options,
@@ -89,14 +89,14 @@ function Form({ terminal, onDone }: { readonly terminal: Terminal; readonly onDo
       <Autocomplete
         label="User"
         data={[...new Set(['root', ...(terminal.user === '' ? [] : [terminal.user])])]}
-        placeholder="Default of the image"
+        placeholder="Image default"
         {...form.field('user')}
         {...choices}
       />
       <p className={typography.note}>
         {state.state === 'running'
-          ? 'Ends the shell that runs now.'
-          : 'Starts below what the last shell showed.'}
+          ? 'This stops the current shell.'
+          : 'The new shell starts below the previous output.'}
       </p>
       <Button type="submit" variant="default">
         Start a new shell

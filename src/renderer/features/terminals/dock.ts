@@ -1,4 +1,4 @@
-// How the dock of terminals stands: open or not, how high, which terminals it shows. Kept over reloads.
+// The terminal dock's state, persisted across reloads.
 // Only its size is shared between windows: two windows that showed the same terminal would resize it in turn.
 import { z } from 'zod'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
@@ -6,21 +6,21 @@ import { keepKeys } from './keptKeys.ts'
 
 export interface Dock {
   readonly isOpen: boolean
-  /** Pixels. */
+  /** In pixels. */
   readonly height: number
-  /** One terminal, or two side by side; the ids of those that were closed may still be among them. */
+  /** The IDs of one or two visible terminals. May include terminals that have been closed. */
   readonly shown: readonly string[]
-  /** Of the letters in all terminals, pixels. */
+  /** In pixels. Applies to all terminals. */
   readonly fontSize: number
-  /** The one that gets the focus once it is drawn. */
+  /** The ID of the terminal to focus once it renders. */
   readonly focus: string | null
 }
 
-/** The terminal that stands on the page of its task meanwhile, and not in the dock; by its id. */
+/** The ID of the terminal that is currently shown on its task's page instead of in the dock. */
 export const terminalOnPage = liveValue<string | null>(null)
 
 export const lowest = 120
-/** Of the window's height. */
+/** A fraction of the window height. */
 export const highest = 0.6
 
 const key = 'swarmdeck.terminals'
@@ -54,11 +54,11 @@ export function changeDock(change: Partial<Dock>): void {
     localStorage.setItem(key, JSON.stringify({ height, fontSize }))
     sessionStorage.setItem(key, JSON.stringify({ isOpen, shown }))
   } catch {
-    // A browser that keeps nothing shows it closed next time.
+    // Without storage, the dock starts closed next time.
   }
 }
 
-/** Opens the dock at this terminal: in the place of the one that has the focus, else of the first. */
+/** Opens the dock and shows the terminal in place of `inPlaceOf`, or in the first pane. */
 export function showTerminal(id: string, inPlaceOf: string | null = null): void {
   const { shown } = dock.get()
   const at = Math.max(0, inPlaceOf === null ? 0 : shown.indexOf(inPlaceOf))
@@ -66,14 +66,14 @@ export function showTerminal(id: string, inPlaceOf: string | null = null): void 
   changeDock({ isOpen: true, shown: next, focus: id })
 }
 
-/** Two terminals side by side, or one again. */
+/** Toggles between one and two panes. */
 export function splitDock(ids: readonly string[]): void {
   const shown = dock.get().shown.filter((id) => ids.includes(id))
   const other = ids.find((id) => !shown.includes(id))
   changeDock({ shown: shown.length > 1 || other === undefined ? shown.slice(0, 1) : [...shown, other] })
 }
 
-/** Larger by 1, smaller by -1, as at first by 0. */
+/** @param by 1 to enlarge, -1 to shrink, or 0 to reset */
 export function changeFontSize(by: number): void {
   const wanted = by === 0 ? usualFont : value.get().fontSize + by
   changeDock({ fontSize: Math.max(smallestFont, Math.min(wanted, largestFont)) })

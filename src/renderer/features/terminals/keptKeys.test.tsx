@@ -1,10 +1,9 @@
-// What is typed for a terminal that is about to take the focus.
 import { render, screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import { keepKeys, takeKeys } from './keptKeys.ts'
 
-it('keeps keys in their order until the terminal takes them, and leaves those in a field and all later ones', async () => {
+it('buffers keys in order until they are taken, except keys typed into a field', async () => {
   const user = userEvent.setup()
   const onPage = vi.fn()
   render(

@@ -1,8 +1,8 @@
-// Keys typed for a terminal before it has the focus: while its shell is opened, its page drawn, its screen loaded. No field has
-// them, and single keys would restart or edit what the page shows. The terminal types them first once it has the focus.
+// Buffers keystrokes while a terminal is opening and replays them once it has focus. Otherwise they would trigger the
+// page's single-key shortcuts, such as restart or edit.
 import { isShortcut } from './terminalKeys.ts'
 
-/** Milliseconds after which a terminal that never took the focus gives the keys back to the page. */
+/** Buffering stops if the terminal does not take focus within this time. */
 const longest = 15_000
 
 const fields = 'input, textarea, select, [contenteditable]'
@@ -21,17 +21,17 @@ function keep(event: KeyboardEvent): void {
   typed += text
 }
 
-/** From now on. Begun again, it goes on with what it has. */
+/** Calling this again keeps the buffered keys and restarts the timeout. */
 export function keepKeys(): void {
   clearTimeout(timer)
   timer = setTimeout(takeKeys, longest)
   window.addEventListener('keydown', keep, true)
-  // A search that closes, or the palette, would still take some.
+  // A closing search field or command palette would otherwise receive some of the keys.
   const { activeElement } = document
   if (activeElement instanceof HTMLElement && activeElement.matches(fields)) activeElement.blur()
 }
 
-/** Ends that. @returns what was typed */
+/** Stops buffering. @returns the buffered input */
 export function takeKeys(): string {
   clearTimeout(timer)
   window.removeEventListener('keydown', keep, true)

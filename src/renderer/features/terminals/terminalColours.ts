@@ -1,8 +1,8 @@
-// The colours of a terminal, from the roles of the theme.
+// Maps the theme's color roles to an xterm theme.
 import type { ITheme } from '@xterm/xterm'
 import { roles, type Role } from '../../theme/roles.ts'
 
-/** @param isSearching the current hit is selected, which has to be seen while the focus is in the search */
+/** @param isSearching xterm selects the current match, which must stay visible while the search field has focus */
 export function terminalColours(scheme: 'light' | 'dark', isSearching = false): ITheme {
   const of = (role: Role): string => roles[role][scheme]
   const isDark = scheme === 'dark'

@@ -1,4 +1,4 @@
-// The keys of the dock, which work everywhere, in a terminal too; and those that a terminal itself takes from its program.
+// Global dock shortcuts, and the shortcuts that a terminal handles instead of passing them to the shell.
 
 import { isMac } from '../frame/shortcuts.ts'
 
@@ -18,12 +18,12 @@ export const isShortcut = (event: KeyboardEvent, onMac = isMac): boolean =>
 
 export const isLeave = (event: KeyboardEvent): boolean => event.key === 'F6'
 
-/** Ctrl, or ⌘ on a Mac, with plus, minus or zero: 1, -1 or 0; null for any other key. */
+/** Maps Ctrl (⌘ on a Mac) with plus, minus or zero to 1, -1 or 0. Null for any other key. */
 export function fontStep(event: KeyboardEvent): number | null {
   const isCommand = isMac ? event.metaKey && !event.ctrlKey : event.ctrlKey && !event.metaKey
   if (!isCommand || event.altKey) return null
   if (event.key === '+' || event.key === '=') return 1
-  // With Shift it is the shell's own key to undo.
+  // Ctrl+Shift+- is the shell's undo shortcut, so it is not matched.
   if (event.key === '-') return -1
   return event.key === '0' ? 0 : null
 }
@@ -37,7 +37,7 @@ export const searchKeys: string = isMac ? '⌘F' : 'Ctrl+Shift+F'
 export const isCopy = (event: KeyboardEvent, hasSelection: boolean): boolean =>
   !isMac && event.ctrlKey && !event.altKey && event.code === 'KeyC' && (event.shiftKey || hasSelection)
 
-/** The browser pastes by itself. Without Shift the key is the shell's, but for Windows, where everything pastes by it. */
+/** The browser handles pasting. Plain Ctrl+V goes to the shell, except on Windows, where users expect it to paste. */
 export const isPaste = (event: KeyboardEvent): boolean =>
   event.ctrlKey &&
   !event.altKey &&

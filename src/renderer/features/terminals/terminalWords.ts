@@ -1,4 +1,3 @@
-// How a terminal and its state read.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Terminal } from '../../../shared/model/terminal.ts'
 import type { Status } from '../../ui/status.ts'
@@ -18,16 +17,16 @@ export function terminalStatus({ state }: Terminal): Status {
   }
 }
 
-/** Beside its name, as in `ash on node5`, `shell as deploy` or `ended, exit 0`. */
+/** The text next to the terminal's name, such as `ash on node5`, `as deploy` or `exited with code 0`. */
 export function terminalNote({ state, target, shell, user, node }: Terminal): string {
   switch (state.state) {
     case 'starting':
       return 'starting'
     case 'running':
-      if (state.silentSince !== undefined) return `${node} does not answer`
+      if (state.silentSince !== undefined) return `${node} is not responding`
       return target.kind === 'node' ? `as ${user}` : `${shell.split('/').at(-1) || 'sh'} on ${node}`
     case 'ended':
-      return state.code === null ? 'ended' : `ended, exit ${state.code}`
+      return state.code === null ? 'exited' : `exited with code ${state.code}`
     case 'failed':
       return state.error.code === 'link.lost' ? 'connection lost' : 'not started'
     default:

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { typist } from './typist.ts'
 
-test('what is typed while a piece is under way goes together after it', async () => {
+test('batches input that is typed while a chunk is in flight', async () => {
   const sent: string[] = []
   const answers: Array<() => void> = []
   const type = typist(
@@ -19,7 +19,7 @@ test('what is typed while a piece is under way goes together after it', async ()
   expect(sent).toEqual(['l', 'ist'])
 })
 
-test('after a failure nothing old is sent', async () => {
+test('discards pending input after a failure', async () => {
   const sent: string[] = []
   const failures: unknown[] = []
   const type = typist(

@@ -1,5 +1,5 @@
-// Sends what is typed, one piece after another: the next only when the program has taken the last, so that keys keep their
-// order whatever carries them, and a long paste does not run ahead.
+// Sends terminal input one chunk at a time, waiting for each acknowledgment. This preserves key order on any transport
+// and applies backpressure to long pastes.
 import { maxTyped } from '../../../shared/contract/terminals.ts'
 
 export function typist(
@@ -17,7 +17,7 @@ export function typist(
         await send(piece)
       }
     } catch (error) {
-      // Typed into nothing: sent later, it would surprise.
+      // Discard pending input. Sending it later would surprise the user.
       waiting = ''
       onFailure(error)
     } finally {

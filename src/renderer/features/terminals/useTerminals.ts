@@ -1,4 +1,3 @@
-// The terminals of the program, and opening one.
 import { useCallback, useEffect, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts'
@@ -8,7 +7,7 @@ import { tellFailure } from '../connections/tellFailure.ts'
 import { dock, showTerminal } from './dock.ts'
 import { keepKeys, takeKeys } from './keptKeys.ts'
 
-/** All of them, those of other clusters too; null until the first answer. */
+/** The terminals of all clusters. Null while loading. */
 export function useTerminals(): readonly Terminal[] | null {
   const { client, wire } = useApi()
   const [terminals, setTerminals] = useState<readonly Terminal[] | null>(null)
@@ -24,7 +23,7 @@ export function useTerminals(): readonly Terminal[] | null {
   return terminals
 }
 
-/** @param show gives it the focus. Errors: those of terminals.open */
+/** @param show displays and focuses the terminal. Errors: see `terminals.open`. */
 export async function openTerminal(
   client: Client,
   asked: { readonly connectionId: string; readonly target: TerminalTarget },
@@ -32,11 +31,11 @@ export async function openTerminal(
 ): Promise<void> {
   keepKeys()
   try {
-    // It gets its true size once it is drawn.
+    // The terminal is resized once it renders.
     const { id } = await client.terminals.open({ ...asked, size: { cols: 100, rows: 24 } })
     show(id)
     if (dock.get().focus === id) return
-    // Whoever left the page meanwhile still typed for it.
+    // The user navigated away, but the buffered input was still meant for this terminal.
     const text = takeKeys()
     if (text !== '') await client.terminals.write({ id, text })
   } catch (error) {
