@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=node_modules/app-builder-lib/scheme.json
-# The installers: AppImage and deb, dmg, nsis. `npm run dist` on the system they are for.
+# Configures the AppImage, deb, dmg and NSIS installers. Run `npm run dist` on the target system.
 appId: app.swarmdeck.desktop
 productName: Swarmdeck
 copyright: Copyright © Swarmdeck contributors
@@ -43,10 +43,10 @@ linux:
   maintainer: Swarmdeck contributors
   # build/icon.png scaled to the sizes of the hicolor theme.
   icon: build/icons
-# The deb names a homepage: package.json's, or that of the GitHub remote of this clone. Without either, add
+# The deb needs a homepage, which comes from package.json or this clone's GitHub remote. Without either, add
 # `-c.extraMetadata.homepage=URL`.
 deb:
-  # A new version's package replaces the old one; nothing of the user's data folder belongs to it.
+  # An upgrade replaces the old package and does not touch the user's data folder.
   priority: optional
   # Replaces electron-builder's list, which lacks ALSA and GBM. Debian 13 and Ubuntu 24.04 use the t64 names. These must come
   # first: there, `libasound2` is a virtual package that an OSS emulation also provides.
@@ -69,8 +69,8 @@ deb:
 
 mac:
   target: [{ target: dmg, arch: [x64, arm64] }]
-  # Apple Silicon starts no app whose signature the fuses have broken: this signs it anew without a certificate. To sign
-  # with one, add `-c.mac.identity=`.
+  # Setting the fuses invalidates the signature, and Apple silicon refuses to start such an app, so it is re-signed
+  # ad hoc. To sign with a certificate, add `-c.mac.identity=`.
   identity: '-'
   category: public.app-category.developer-tools
   icon: build/icon.png

@@ -1,7 +1,7 @@
-// How the three bundles are built: main (the command, the Electron shell, the browser host, and three threads: the history, large stack files and encryption), preload,
-// renderer. They hold every package that they use, so that an installed Swarmdeck has no dependencies.
-// Minified explicitly, because electron-vite leaves main and preload readable by default; the preload is CommonJS
-// (`.cjs`), because a sandboxed preload cannot be an ES module.
+// Builds three bundles: main, preload and renderer. Main contains the CLI, the Electron shell, the browser host and
+// the workers for metrics history, large stack files and encryption. All packages are bundled, so an installed
+// Swarmdeck has no dependencies. Minification is explicit, because electron-vite skips it for main and preload by
+// default. The preload is CommonJS (`.cjs`), because a sandboxed preload cannot be an ES module.
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import react from '@vitejs/plugin-react'
@@ -11,12 +11,12 @@ import { manualPlugin } from './scripts/manual.ts'
 
 const at = (path: string) => resolve(import.meta.dirname, path)
 
-/** Pages have addresses of several levels (`/c/prod/nodes`): assets are named from the root, not beside the page. */
+/** Routes are nested (`/c/prod/nodes`), so asset URLs must be absolute. */
 const baseAtRoot = { name: 'base-at-root', config: () => ({ base: '/' }) }
 
 /**
- * A rule for `*::before` has Chromium work out two more styles for every element, a third of the time that a new row of a table
- * takes. Mantine's reset has one: it is kept to Mantine's own elements.
+ * A `*::before` rule makes Chromium compute two extra styles for every element, which is a third of the time to
+ * render a table row. This limits the rule in Mantine's reset to Mantine's elements.
  */
 const pseudoElementsOfMantine = {
   name: 'pseudo-elements-of-mantine',
@@ -85,7 +85,7 @@ export default defineConfig({
       externalizeDeps: false,
       license: { fileName: 'licenses.md' },
       rollupOptions: {
-        // Natively built parts of ssh2, which does without them.
+        // ssh2's native addons are optional.
         external: [/\.node$/],
         input: {
           cli: at('src/cli/index.ts'),

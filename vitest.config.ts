@@ -1,4 +1,4 @@
-// Unit tests stand beside the code they test; those of the renderer need a DOM and say so with `.test.tsx`.
+// Unit tests are next to the code that they test. Renderer tests that need a DOM end in `.test.tsx`.
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'vitest/config'
 
@@ -17,7 +17,7 @@ const posixOnly = [
   'src/main/features/storage/{copyScript,shareTest/testScript}.test.ts',
 ]
 
-/** Milliseconds, for tests on real machines: a leader may take a minute and a half for what it mostly does at once. */
+/** For tests on real Docker: a swarm leader can take 90 seconds for an operation that is usually instant. */
 const patient = { testTimeout: 300_000, hookTimeout: 300_000 }
 
 export default defineConfig({
@@ -27,10 +27,10 @@ export default defineConfig({
       { name: 'core', description: 'Lab tests that every `npm test` runs.' },
       { name: 'data', description: 'Lab tests of actions that can destroy data: `npm run test:data`.' },
     ],
-    // No test's speed is judged: this only ends one that hangs, on a machine that does three other things meanwhile.
+    // These timeouts only catch hanging tests. They are generous, because the computer may be busy.
     testTimeout: 60_000,
     hookTimeout: 60_000,
-    // Half of the time tests wait for programs that they started: no processor is left free for that.
+    // Tests spend half their time waiting for child processes, so no CPU needs to be reserved.
     maxWorkers: '100%',
     restoreMocks: true,
     unstubEnvs: true,
@@ -40,7 +40,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'node',
-          // Files share a process, and what they import: most of their time goes to that. None leaves anything behind.
+          // Imports take most of the time, so files share a process and its modules. Each file must clean up after itself.
           isolate: false,
           environment: 'node',
           include: ['src/**/*.test.ts', 'scripts/**/*.test.ts', 'e2e/{chaos,fixtures}/**/*.test.ts'],
@@ -59,7 +59,7 @@ export default defineConfig({
         },
       },
       {
-        // Worth keeping, and too slow for every run: a room's own when that room changes.
+        // Too slow for every run. Run a module's slow tests when you change that module.
         extends: true,
         test: { name: 'slow', environment: 'node', include: slow },
       },

@@ -1,8 +1,8 @@
-// Which Chromium the browser specs drive: the one the system has, because Playwright's own may not be downloadable.
+// Finds the system's Chromium for the browser specs, because Playwright's download may be unavailable.
 import { existsSync } from 'node:fs'
 
 const places = [
-  // The same engine without a window of its own: a third less work for two cores.
+  // The headless shell uses a third less CPU, which matters on two cores.
   '/usr/bin/chromium-headless-shell',
   '/usr/bin/chromium',
   '/usr/bin/google-chrome',
@@ -12,13 +12,13 @@ const places = [
   'C:\\Program Files\\Google\\Chrome\\Application\\chrome.exe',
 ]
 
-/** The executable, or null. CHROMIUM_PATH names another one. */
+/** Returns the path of the executable, or null. CHROMIUM_PATH overrides the search. */
 export function findChromium(env: NodeJS.ProcessEnv = process.env): string | null {
   if (env.CHROMIUM_PATH !== undefined) return existsSync(env.CHROMIUM_PATH) ? env.CHROMIUM_PATH : null
   return places.find((each) => existsSync(each)) ?? null
 }
 
-/** It talks to nobody but the host under test. Root has no sandbox of its own to give; everybody else keeps it. */
+/** Turns off background network traffic. The sandbox is disabled only for root, which cannot use it. */
 export const chromiumFlags = [
   ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []),
   '--disable-gpu',

@@ -1,4 +1,4 @@
-// What the tests need from Debian, installed where this run may do that (root on Debian or a relative of it).
+// Installs the Debian packages that the tests need. This requires root on a Debian-based system.
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
@@ -31,7 +31,7 @@ export const vmPackages: Needs = {
   e2fsprogs: ['mke2fs'],
 }
 
-/** Resolves to null when all is there (installed now or before), else to a sentence that says what is missing. */
+/** Resolves to null once everything is installed, or to a message that lists the missing packages. */
 export async function installMissing(wanted: Needs = labPackages): Promise<string | null> {
   const missing = missingPackages(wanted, (name) => (/\.so\b/.test(name) ? hasLibrary(name) : isOnPath(name)))
   if (missing.length === 0) return null
@@ -52,7 +52,7 @@ export function missingPackages(wanted: Needs, isThere: (program: string) => boo
     .map(([name]) => name)
 }
 
-// --no-remove: a Docker from another source that is on this machine stays.
+// --no-remove keeps apt from removing a Docker installation from another source.
 const install = (names: readonly string[]): Promise<Ended> =>
   apt('install', '-q', '-y', '--no-install-recommends', '--no-remove', ...names)
 
@@ -81,7 +81,7 @@ export function isOnPath(program: string): boolean {
   return folders.some((folder) => existsSync(join(folder, program)))
 }
 
-/** Debian's way to install a daemon without starting it: the lab runs its own, this machine gets none. */
+/** Uses policy-rc.d to keep newly installed daemons from starting, because the lab runs its own. */
 async function withServicesStopped<T>(work: () => Promise<T>): Promise<T> {
   const policy = '/usr/sbin/policy-rc.d'
   const mark = '# Swarmdeck’s tests, while they install packages'

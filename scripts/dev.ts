@@ -1,5 +1,5 @@
-// `npm run dev [-- --port 7781 --data DIR]`: the browser host on the demo swarm, straight from the sources. Pages change in
-// the browser as they are edited; after a change in main the host restarts and the pages connect again.
+// `npm run dev [-- --port 7781 --data DIR]`: runs the browser host from source, with the demo swarm. Renderer changes
+// are hot-reloaded. A change in main restarts the host, and the page reconnects.
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { createServer as createSocketServer } from 'node:net'
@@ -14,7 +14,7 @@ import { root } from './nodeVersion.mjs'
 const { values } = parseArgs({
   options: {
     port: { type: 'string', default: '7781' },
-    // A folder of its own: unfinished code must not touch the database that Swarmdeck is used with.
+    // A separate folder keeps unfinished code away from the developer's real database.
     data: { type: 'string', default: join(root, '.swarmdeck', 'dev') },
   },
 })
@@ -24,7 +24,7 @@ const nonce = randomBytes(16).toString('base64')
 const hostPort = await freePort()
 const host = `http://${loopback}:${hostPort}`
 
-/** Vite's own inline script needs a nonce; everything else stands under the page's policy as it is shipped. */
+/** Vite's inline script needs a nonce. The rest of the content security policy is the same as in production. */
 const allowNonce: Plugin = {
   name: 'allow-nonce',
   transformIndexHtml: (html) => html.replace("script-src 'self'", `script-src 'self' 'nonce-${nonce}'`),
@@ -39,7 +39,7 @@ const pages = await createServer({
   server: {
     host: loopback,
     port: Number(values.port),
-    // Sources of pages lie in a folder api, too: they have a dot in their names.
+    // The renderer's source also has an `api` folder. Its paths contain a dot, so they are not proxied.
     proxy: {
       '/wire': { target: host, ws: true },
       '^/(api|metrics)(/[^.]*)?$': { target: host },
@@ -71,7 +71,7 @@ createInterface({ input: program.stdout }).on('line', (line) => {
   else void tellAddress()
 })
 
-/** The host says by a redirect which page a visit begins with. */
+/** The host's redirect gives the start page. */
 async function tellAddress(): Promise<void> {
   const { headers } = await fetch(host, { redirect: 'manual' })
   const place = headers.get('location') ?? '/'

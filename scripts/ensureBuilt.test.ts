@@ -17,13 +17,13 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-describe('whether a build is due', () => {
-  it('is due while a bundle is missing', () => {
+describe('a build', () => {
+  it('is needed if a bundle is missing', () => {
     write('out/.sources', fingerprint(folder))
     expect(isFresh(folder, fingerprint(folder))).toBe(false)
   })
 
-  it('is not due when the bundles were made from these sources, whatever their times say', () => {
+  it('is not needed if only modification times changed', () => {
     for (const each of [
       'main/cli.js',
       'main/index.js',
@@ -37,7 +37,7 @@ describe('whether a build is due', () => {
     expect(isFresh(folder, fingerprint(folder))).toBe(true)
   })
 
-  it('is due when a source changed, came or went', () => {
+  it('is needed if a source file was changed or added', () => {
     const before = fingerprint(folder)
     write('src/main/app.ts', 'two')
     expect(fingerprint(folder)).not.toBe(before)
@@ -47,13 +47,13 @@ describe('whether a build is due', () => {
     expect(fingerprint(folder)).not.toBe(before)
   })
 
-  it('is due when the manual changed', () => {
+  it('is needed if the manual changed', () => {
     const before = fingerprint(folder)
     write('docs/api.md', 'two')
     expect(fingerprint(folder)).not.toBe(before)
   })
 
-  it('is not due when only a test changed', () => {
+  it('is not needed if only a test changed', () => {
     const before = fingerprint(folder)
     write('src/main/app.test.ts', 'x')
     write('src/main/app.lab.ts', 'x')

@@ -1,4 +1,4 @@
-// Builds the three bundles when they are missing or do not match the sources. Nothing goes to stdout: it may be piped.
+// Builds the three bundles if they are missing or out of date. Writes nothing to stdout, which may be piped.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -16,7 +16,7 @@ const products = [
 ]
 const stamp = 'out/.sources'
 
-/** Builds when needed; resolves to whether it did. Rejects with the builder's own words when it fails. */
+/** Resolves to true if a build was needed. Rejects with the build output if it fails. */
 export async function ensureBuilt(): Promise<boolean> {
   return await alone(async () => {
     const sources = fingerprint(root)
@@ -35,9 +35,9 @@ export async function ensureBuilt(): Promise<boolean> {
   })
 }
 
-/** Names the bundle that is being built; on a terminal also the seconds since the start. */
+/** Prints the current bundle and, on a terminal, the elapsed seconds. */
 function tellProgress(): { read: (text: string) => void; end: () => void } {
-  const bundles = ['the program', 'the window’s bridge', 'the pages']
+  const bundles = ['main process', 'preload script', 'user interface']
   const begun = Date.now()
   const { isTTY } = process.stderr
   let built = 0
@@ -61,7 +61,7 @@ function tellProgress(): { read: (text: string) => void; end: () => void } {
   }
 }
 
-/** As `ensureBuilt` for a program about to start: says what went wrong and ends with code 1. */
+/** Like `ensureBuilt`, but prints the error and exits with code 1. */
 export async function builtOrExit(): Promise<void> {
   try {
     await ensureBuilt()
@@ -77,7 +77,7 @@ export function isFresh(folder: string, sources: string): boolean {
   return readFileSync(join(folder, stamp), 'utf8') === sources
 }
 
-/** One hash over all that the bundles are made from: content, not times, because a checkout renews those. */
+/** Hashes all build inputs by content, because a Git checkout changes modification times. */
 export function fingerprint(folder: string): string {
   const hash = createHash('sha256')
   for (const file of [
@@ -108,7 +108,7 @@ const filesIn = (folder: string, subfolder: string): string[] =>
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
     .sort()
 
-/** Two builds at once would empty each other's folder: the second waits, unless the first one is dead. */
+/** Concurrent builds would delete each other's output. A lock held by a dead process is removed. */
 async function alone<T>(work: () => Promise<T>): Promise<T> {
   const folder = join(root, 'node_modules', '.cache')
   const lock = join(folder, 'swarmdeck-build.pid')

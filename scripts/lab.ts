@@ -1,4 +1,4 @@
-// `npm run lab`: a real three-node swarm on this machine to try Swarmdeck on, until Ctrl-C.
+// `npm run lab`: runs a real three-node swarm on this computer for trying out Swarmdeck, until Ctrl-C.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { errorMessage } from '../src/shared/util/errorMessage.ts'
@@ -17,7 +17,9 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => l
 const lacking = await installMissing()
 const obstacle = await whyNoLab()
 if (obstacle !== null) {
-  process.stderr.write(`No lab can run here: ${obstacle}${lacking === null ? '' : ` (${lacking})`}.\n`)
+  process.stderr.write(
+    `Cannot run a lab on this computer: ${obstacle}${lacking === null ? '' : ` (${lacking})`}.\n`,
+  )
   process.exit(1)
 }
 try {
@@ -32,11 +34,11 @@ setInterval(() => undefined, 1 << 30)
 
 function invitation({ folder, net }: RunningLab): string {
   const key = spawnSync('ssh-keygen', ['-lf', join(folder, 'node1', 'host_key.pub')], { encoding: 'utf8' })
-  return `A swarm of three hosts is up: node1 (manager) ${net}.11, node2 ${net}.12, node3 ${net}.13
+  return `A three-node swarm is running: node1 (manager) ${net}.11, node2 ${net}.12, node3 ${net}.13
 
 Add this connection in Swarmdeck:
   host         ${net}.11
-  port         22   (2222 refuses forwarding, for the slower way)
+  port         22   (2222 refuses forwarding, to test the slower fallback)
   user         root
   key          ${join(folder, 'id_ed25519')}
   fingerprint  ${key.stdout.split(' ')[1] ?? 'unknown'}
@@ -45,6 +47,6 @@ Add this connection in Swarmdeck:
 Images to run   registry.lab:5000/web:1.0, web:2.0, crash:1.0, sick:1.0, chatty:1.0
 On a host       LAB=${folder} e2e/lab/lab.sh exec node1 docker node ls
 
-Ctrl-C takes it down.
+Press Ctrl-C to stop and remove the lab.
 `
 }

@@ -1,34 +1,34 @@
-// Starts and stops a lab (e2e/lab/lab.sh) from a script: finds free names and addresses, ties it to this process.
+// Starts and stops a lab (e2e/lab/lab.sh) that has unused names and addresses and is owned by this process.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { root } from './nodeVersion.mjs'
 import { type Ended, run } from './processes.ts'
 
 const script = join(root, 'e2e', 'lab', 'lab.sh')
-/** lab.sh's exit code for "somebody alive has this folder, these names or these addresses". */
+/** lab.sh exits with this code if the folder, names or addresses are already in use. */
 const taken = 3
 
 export interface RunningLab {
   readonly folder: string
   /** The first three bytes of its addresses, as in 10.78.0. */
   readonly net: string
-  /** What its tests need to find it. */
+  /** The environment variables that tests need to find the lab. */
   readonly env: Readonly<Record<string, string>>
-  /** Synchronous, so that it also works on the way out. */
+  /** Synchronous, so that it works in an exit handler. */
   down(): void
 }
 
 export interface LabOptions {
   readonly hosts?: number
-  /** A base system with another Engine (`trixie`, `sid`), or this machine's own. */
+  /** A base system with another Docker version (`trixie`, `sid`). Defaults to this computer's system. */
   readonly suite?: string
-  /** The first letters of its network names, at most five. */
+  /** The prefix for network names, up to five letters. */
   readonly name: string
-  /** Where its third address byte starts: several runs at once count on from there. */
+  /** The first value to try for the third octet. Concurrent runs use the following values. */
   readonly range: number
 }
 
-/** Why no lab can run here, or null. */
+/** Returns the reason why a lab cannot run on this computer, or null if it can. */
 export async function whyNoLab(): Promise<string | null> {
   if (process.platform !== 'linux') return `a lab needs Linux, this is ${process.platform}`
   const { code, output } = await run(script, ['check'], { timeout: 20_000 })
@@ -36,8 +36,8 @@ export async function whyNoLab(): Promise<string | null> {
 }
 
 /**
- * Brings up the hosts and forms the swarm; rejects with lab.sh's words.
- * The lab goes down by itself when this process ends without having taken it down.
+ * Starts the hosts and creates the swarm. Rejects with the output of lab.sh.
+ * The lab is removed automatically when this process exits.
  */
 export async function startLab({ hosts = 3, suite = '', name, range }: LabOptions): Promise<RunningLab> {
   let said = ''
@@ -66,10 +66,10 @@ export async function startLab({ hosts = 3, suite = '', name, range }: LabOption
     down()
     break
   }
-  throw new Error(`The lab did not come up:\n${said.trimEnd()}`)
+  throw new Error(`The lab did not start:\n${said.trimEnd()}`)
 }
 
-/** Makes the base system for `suite` where it is missing (once, under a minute); rejects with lab.sh's words. */
+/** Builds the base system if it is missing, which takes under a minute. Rejects with the output of lab.sh. */
 export async function makeBase(suite: string): Promise<void> {
   const { code, output } = await run(script, ['base', suite], { timeout: 30 * 60_000 })
   if (code !== 0) throw new Error(output.trim())

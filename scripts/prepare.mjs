@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { root } from './nodeVersion.mjs'
 
-// Only for a package does npm say where it comes from. It needs the bundles; a clone builds them at its first start.
+// npm sets npm_package_resolved only when packing. A package needs the bundles; a clone builds them on first start.
 if (process.env.npm_package_resolved === undefined) dropNeedlessWarnings(`${root}package-lock.json`)
 else {
   const { setUp } = await import('./setUp.mjs')
@@ -12,8 +12,8 @@ else {
 }
 
 /**
- * With an old Node, `npm ci` would warn of every tool that needs a newer one. They run on the Node that it installs
- * (scripts/node), so what they ask of it is kept in the lock file only where that one is too old as well.
+ * On an old Node.js, `npm ci` warns about every tool that needs a newer one. The tools run on the version in
+ * scripts/node, so this removes their `engines` field from the lock file if that version satisfies it.
  */
 function dropNeedlessWarnings(file) {
   const before = readFileSync(file, 'utf8')
@@ -27,7 +27,7 @@ function dropNeedlessWarnings(file) {
   if (after !== before) writeFileSync(file, after)
 }
 
-/** The lowest major version in a version or a range, as 22 in `^24.1 || >=22.12`. */
+/** The lowest major version in a version or range, such as 22 for `^24.1 || >=22.12`. */
 function major(range = '') {
   return Math.min(...(range.match(/(?<![\d.])\d+/g) ?? [0]).map(Number))
 }

@@ -1,14 +1,13 @@
-// Running other programs: their output kept or shown, and none of them left behind when this one ends.
+// Runs child processes, captures their output, and tracks them so that they can be stopped on exit.
 import { type ChildProcess, spawn } from 'node:child_process'
 
 export interface RunOptions {
   readonly cwd?: string
   readonly env?: NodeJS.ProcessEnv
-  /** Passes the output through as it comes, besides keeping it. */
+  /** Prints the output live, in addition to capturing it. */
   readonly show?: boolean
-  /** Called with the output as it comes. */
   readonly onOutput?: (text: string) => void
-  /** Milliseconds; then it is killed with all its children. */
+  /** The process and its children are killed after this many milliseconds. */
   readonly timeout?: number
 }
 export interface Ended {
@@ -20,10 +19,10 @@ export interface Ended {
 
 const running = new Set<ChildProcess>()
 
-/** Runs a program to its end; never rejects (one that cannot start has code 127, a killed one 128). */
+/** Never rejects. The exit code is 127 if the program cannot start, and 128 if it is killed. */
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<Ended> {
   const { show = false, onOutput, timeout, ...where } = options
-  // A group of its own, so that stopping it stops its children too.
+  // A separate process group lets `stop` kill the children too.
   const child = spawn(command, args, { ...where, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
   running.add(child)
   let output = ''
@@ -57,7 +56,7 @@ export function run(command: string, args: readonly string[], options: RunOption
   })
 }
 
-/** Kills everything that `run` started and that still runs. */
+/** Kills all remaining processes that `run` started. */
 export function stopAll(): void {
   for (const child of running) stop(child)
 }

@@ -49,14 +49,14 @@ const playwright = {
   ],
 }
 
-describe('the reports of both runners', () => {
+describe('Vitest and Playwright reports', () => {
   it('count tests, files that did not load, and errors outside of tests', () => {
     expect(parseReport(vitest).counts).toEqual({ passed: 1, failed: 2, skipped: 1 })
     expect(parseReport(playwright).counts).toEqual({ passed: 6, failed: 1, skipped: 2 })
     expect(parseReport({ ...playwright, errors: [{ message: 'no browser' }] }).counts.failed).toBe(2)
   })
 
-  it('name the slowest files first', () => {
+  it('list the slowest files first', () => {
     const files = [vitest, playwright].flatMap((each) => parseReport(each).files)
     expect(slowest(files)).toBe(
       ['slowest test files:', '     4.5 s  b.lab.ts', '     3.0 s  e2e/specs/nodes/life.spec.ts'].join('\n'),
@@ -64,11 +64,11 @@ describe('the reports of both runners', () => {
     expect(slowest(files, 1)).not.toContain('life.spec.ts')
   })
 
-  it('list failures by time, without colours and without the stack', () => {
+  it('list failures by time, without colors or stack traces', () => {
     const all = [vitest, playwright].flatMap((each) => parseReport(each).failures)
     expect(inOrder(all)).toBe(
       [
-        'failed, the first one first:',
+        'failures, earliest first:',
         '  00:00:07 a.lab.ts',
         '      does not load',
         '  00:00:08 a page opens',
@@ -82,13 +82,13 @@ describe('the reports of both runners', () => {
     expect(inOrder([])).toBe('')
   })
 
-  it('turn a bad exit into a failure where they know of none', () => {
+  it('count a nonzero exit code as a failure if no test failed', () => {
     expect(judge(1, { passed: 3, failed: 0, skipped: 0 })).toEqual({ passed: 3, failed: 1, skipped: 0 })
     expect(judge(1, { ...none, failed: 2 }).failed).toBe(2)
     expect(judge(0, { ...none, passed: 1 }).failed).toBe(0)
   })
 
-  it('end in one line that scripts read', () => {
+  it('end with a summary line that scripts can parse', () => {
     const sum = add({ passed: 1, failed: 0, skipped: 0 }, { passed: 2, failed: 1, skipped: 0 })
     expect(closingLine(sum)).toBe('3 passed, 1 failed')
     expect(closingLine({ ...sum, skipped: 2 })).toBe('3 passed, 1 failed, 2 skipped')

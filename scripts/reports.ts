@@ -1,5 +1,4 @@
-// What vitest and Playwright write for machines, read as one: how many tests passed, which failed and why, and how long
-// each file took.
+// Parses the JSON reports of Vitest and Playwright into one format: counts, failures and the duration of each file.
 import { existsSync, readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
@@ -14,7 +13,7 @@ export interface Counts {
 export interface Failure {
   readonly name: string
   readonly message: string
-  /** When the test began, in milliseconds since 1970. */
+  /** The test's start time, in Unix milliseconds. */
   readonly at: number
 }
 export interface FileTime {
@@ -155,16 +154,13 @@ const playwrightReport = z
 export const parseReport = (report: unknown): Report =>
   z.union([vitestReport, playwrightReport]).parse(report)
 
-/**
- * The report that a runner wrote before it ended with `code`. One that ended badly has failed, also when its report does not say
- * so or cannot be read.
- */
+/** Reads a runner's report. A nonzero exit code counts as a failure, even if the report is unreadable or lists none. */
 export function readReport(path: string, code: number): Report {
   let report = nothing
   try {
     if (existsSync(path)) report = parseReport(JSON.parse(readFileSync(path, 'utf8')))
   } catch {
-    // Cut off in the middle: the exit code tells.
+    // The report is truncated, so only the exit code counts.
   }
   return { ...report, counts: judge(code, report.counts) }
 }
@@ -178,11 +174,11 @@ export const add = (a: Counts, b: Counts): Counts => ({
   skipped: a.skipped + b.skipped,
 })
 
-/** `N passed, N failed`, and `, N skipped` where any was: the last line of a run, which scripts read. */
+/** The last line of a run, which scripts parse: `N passed, N failed`, plus `, N skipped` if any were skipped. */
 export const closingLine = ({ passed, failed, skipped }: Counts): string =>
   `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`
 
-/** Output that does not end with a closing line counts as one failure. */
+/** Output that does not end with a summary line counts as one failure. */
 export function parseClosingLine(output: string): Counts {
   const [, passed = 0, failed = 1, skipped = 0] =
     /(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$/.exec(output) ?? []
@@ -210,5 +206,5 @@ export function inOrder(failures: readonly Failure[], most = 8): string {
       .map((line) => `      ${line.slice(0, 300)}`),
   ])
   const more = sorted.length > most ? [`  and ${sorted.length - most} more`] : []
-  return ['failed, the first one first:', ...lines, ...more].join('\n')
+  return ['failures, earliest first:', ...lines, ...more].join('\n')
 }

@@ -1,4 +1,4 @@
-// Entry of this repository's commands: `node scripts/run.mjs test --only e2e` runs scripts/test.ts with the rest of the words.
+// Entry point of the npm scripts: `node scripts/run.mjs test --only e2e` runs scripts/test.ts with the other arguments.
 // Plain JavaScript, because packages and a new enough Node may be missing.
 import { setUp } from './setUp.mjs'
 

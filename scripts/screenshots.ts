@@ -1,6 +1,6 @@
-// `npm run screenshots [-- FOLDER] [--only demo|machines|trouble|sizes] [--demo NAME]`: pictures of the Electron window. With a folder
-// all of them, light and dark, some of them narrow; without one those that the manual shows, in docs/screenshots. Those of the
-// set-up and of a swarm in trouble are of real machines: where no lab can run they are left as they are.
+// `npm run screenshots [-- FOLDER] [--only demo|machines|trouble|sizes] [--demo NAME]`: takes screenshots of the app.
+// With FOLDER, it takes all of them, in light and dark, and some in a narrow window. Otherwise it updates the manual's
+// screenshots in docs/screenshots. The setup and failure screenshots need a lab, and are skipped if none can run.
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -13,7 +13,7 @@ import { takeMachines, takeTroubleAlone } from './pictures/machines.ts'
 import { takeSizes } from './pictures/sizes.ts'
 
 const { values, positionals } = parseArgs({
-  // --demo: one picture of the demo swarm by its name, as in stack-plan.
+  // --demo selects one screenshot of the demo swarm by name, such as stack-plan.
   options: { only: { type: 'string' }, demo: { type: 'string' } },
   allowPositionals: true,
 })
@@ -34,13 +34,13 @@ try {
   if (isWhole || values.only === 'demo' || values.demo !== undefined)
     failed.push(...(await takeDemo(session, camera, values.demo)))
   if (isWhole || values.only === 'machines') await takeMachines(session, camera)
-  // A part of the machines' pictures, for whoever changes its pages.
+  // `trouble` is a subset of `machines`, which saves time when working on those pages.
   if (values.only === 'trouble') await takeTroubleAlone(session, camera)
   if (values.only === 'sizes') await takeSizes(session, camera)
 } finally {
   await session.close()
 }
 if (failed.length > 0) {
-  process.stderr.write(`Not taken:\n${failed.join('\n')}\n`)
+  process.stderr.write(`These screenshots failed:\n${failed.join('\n')}\n`)
   process.exitCode = 1
 }

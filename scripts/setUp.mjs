@@ -1,12 +1,12 @@
-// What a command of this repository needs before its TypeScript can run: the locked packages and a Node that is new
-// enough. Import nothing here that is not in a fresh clone, or that an old Node cannot read.
+// Provides what the TypeScript scripts need: the locked packages and a recent enough Node.js. Import only modules
+// that exist in a fresh clone and that an old Node.js can parse.
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { endWithParent } from '../src/main/core/platform/endWithParent.mjs'
 import { requireNode, root } from './nodeVersion.mjs'
 
-/** Installs what is missing or stale, then makes sure of the Node. Ends the process with code 1 where either fails. */
+/** Installs missing or outdated packages, then checks the Node.js version. Exits with code 1 if either fails. */
 export async function setUp() {
   endWithParent()
   const reason = whyInstall(root)
@@ -14,7 +14,7 @@ export async function setUp() {
   await requireNode()
 }
 
-/** Null where the packages in `folder` are the locked ones. Compares what npm recorded, since a checkout renews times. */
+/** Returns why an install is needed, or null. Compares versions, because a Git checkout changes modification times. */
 export function whyInstall(folder) {
   const present = packagesOf(join(folder, 'node_modules', '.package-lock.json'))
   if (present === null) return 'The packages are not installed yet'
@@ -30,7 +30,7 @@ const packagesOf = (file) => (existsSync(file) ? JSON.parse(readFileSync(file, '
 
 async function install(reason) {
   process.stderr.write(`${reason}: running npm ci (a minute or two) …\n`)
-  // Warnings are for whoever changes the packages; errors are shown. Stdout stays the command's own.
+  // Warnings matter only when changing dependencies. npm writes to stderr, because stdout may be piped.
   const args = ['ci', '--include=dev', '--loglevel=error']
   const npm = process.env.npm_execpath
   const [command, before] = npm === undefined ? ['npm', []] : [process.execPath, [npm]]
@@ -43,7 +43,7 @@ async function install(reason) {
     const child = spawn(command, [...before, ...args], options)
       .on('error', () => resolve(127))
       .on('exit', resolve)
-    // Half an installation is begun again by the next command.
+    // The next command restarts an interrupted install.
     for (const signal of ['SIGTERM', 'SIGHUP']) {
       process.once(signal, () => {
         child.kill(signal)

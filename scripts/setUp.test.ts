@@ -20,7 +20,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-it('installs into a fresh clone, and after the lock file changed', () => {
+it('requires an install in a fresh clone and after the lock file changes', () => {
   expect(whyInstall(folder)).toContain('not installed')
   write('node_modules/.package-lock.json', { 'node_modules/zod': { version: '3.0.0' } })
   expect(whyInstall(folder)).toContain('changed')

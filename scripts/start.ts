@@ -1,4 +1,4 @@
-// `npm start [-- --demo --data DIR]`: builds what is missing or stale, then does what the command `swarmdeck` does.
+// `npm start [-- --demo --data DIR]`: rebuilds if necessary, then runs the `swarmdeck` command.
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { builtOrExit } from './ensureBuilt.ts'

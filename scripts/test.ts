@@ -1,7 +1,7 @@
-// `npm test`, what every change has to pass: types, lint, format, all unit tests, the shell, an Electron spec for each page
-// on the demo engine, and the core on a real swarm. All of it runs even when something fails. Everything else: `npm run test:all`.
-//   npm test -- --only unit,shell       some parts: types lint format unit shell lab e2e
-//   npm test -- --grep "drain"          only tests whose name has this in it (of unit, shell, lab and e2e)
+// `npm test`, which every change must pass: types, lint, format, unit and shell tests, an Electron spec for each page on the
+// demo engine, and the core tests on a real swarm. A failure does not stop the run. `npm run test:all` runs the rest.
+//   npm test -- --only unit,shell       only these parts: types lint format unit shell lab e2e
+//   npm test -- --grep "drain"          only tests whose name contains this (in unit, shell, lab and e2e)
 //   npm test -- --no-lab                leaves out the tests on a real swarm; without it, a missing lab is an error in CI
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -39,7 +39,7 @@ await Promise.all([
 await Promise.all([built(), unit, core])
 run.end()
 
-/** What needs the built program. */
+/** Runs the parts that need a build. */
 async function built(): Promise<void> {
   if (!only.has('shell') && !only.has('e2e')) return
   try {
@@ -51,7 +51,7 @@ async function built(): Promise<void> {
   if (only.has('e2e')) await specs(await run.specHosts())
 }
 
-/** Those on the demo engine beside those on the lab, once its other tests are through. */
+/** Demo specs start immediately. Lab specs run in parallel with them, once the other lab tests have finished. */
 async function specs(hosts: SpecHosts): Promise<void> {
   // Windows on one display would take the focus and the clipboard from each other.
   const workers = needsVirtualDisplay() ? Math.min(availableParallelism(), 4) : 1

@@ -8,7 +8,7 @@ import type { TestJob } from './testQueue.ts'
 import type { LabEnvironment, TestRun } from './testRun.ts'
 import { type Outcome, playwright, vitest } from './testRunners.ts'
 
-/** The supported Docker Engines and the Debian releases that ship them. The first is the machine's own. */
+/** The supported Docker Engines and the Debian releases that ship them. The first is installed on this computer. */
 export const engines = [
   { version: '20.10', suite: '' },
   { version: '26.1', suite: 'trixie' },

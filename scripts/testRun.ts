@@ -10,7 +10,7 @@ import { stopAll } from './processes.ts'
 import { TestResults } from './testResults.ts'
 import { failure, type Outcome, prepareSpecHosts } from './testRunners.ts'
 
-/** The variables that lead tests to their lab, or `SWARMDECK_NO_LAB` with the reason why there is none. */
+/** The variables that tell tests where their lab is, or `SWARMDECK_NO_LAB` with the reason why it is missing. */
 export type LabEnvironment = Readonly<Record<string, string>>
 
 export class TestRun {

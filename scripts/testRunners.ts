@@ -1,4 +1,4 @@
-// The programs that a test run is made of, each run to its end and its tests counted.
+// Runs Vitest, Playwright and the static checks, and counts their results.
 import { join } from 'node:path'
 import { findChromium } from '../e2e/chromium.ts'
 import { obtainRuntime } from '../e2e/electron/runtime.ts'
@@ -12,7 +12,6 @@ const modules = join(root, 'node_modules')
 
 export interface Outcome {
   readonly counts: Counts
-  /** What it printed. */
   readonly output: string
   readonly failures?: readonly Failure[]
   readonly files?: readonly FileTime[]
@@ -32,26 +31,26 @@ export function requireTests(outcome: Outcome, { grep }: RunnerOptions): Outcome
 }
 
 interface RunnerOptions {
-  /** What the tests find in their environment besides this process's own. */
+  /** Extra environment variables. */
   readonly env?: Readonly<Record<string, string>>
-  /** Only these files; all of the project without it. */
+  /** Defaults to all files in the project. */
   readonly files?: readonly string[]
-  /** Only tests with this tag, as in `core`. */
+  /** Only tests with this tag, such as `core`. */
   readonly tag?: string
-  /** Only tests whose name has this in it. */
+  /** Only tests whose name contains this. */
   readonly grep?: string | undefined
-  /** Prints as it goes; otherwise the output is only kept. */
+  /** Prints the output live, in addition to capturing it. */
   readonly show?: boolean
 }
 
-/** A check that either holds or does not: one passed or one failed. */
+/** Runs a static check, which counts as one passed or failed test. */
 export async function check(program: string, ...args: string[]): Promise<Outcome> {
   const { code, output } = await node([join(modules, program), ...args], {})
   const passed = code === 0 ? 1 : 0
   return { counts: { passed, failed: 1 - passed, skipped: 0 }, output, isStaticCheck: true }
 }
 
-/** Projects of vitest.config.ts. `name` names the report. */
+/** Runs projects from vitest.config.ts. `name` is the report's file name. */
 export async function vitest(
   name: string,
   projects: readonly string[],
@@ -75,13 +74,13 @@ export async function vitest(
     { ...options, env: { NO_COLOR: '1', ...options.env } },
   )
   const read = readReport(report, code)
-  // Tests that were not asked for count as skipped there, and are left out.
+  // Vitest reports filtered-out tests as skipped. Do not count them.
   const isNarrowed = options.tag !== undefined || options.grep !== undefined
   const counts = isNarrowed ? { ...read.counts, skipped: 0 } : read.counts
   return requireTests({ output, ...read, counts }, options)
 }
 
-/** What the specs can run in on this machine. */
+/** The hosts that can run specs on this computer. */
 export interface SpecHosts {
   /** Projects of playwright.config.ts. */
   readonly projects: readonly ('electron' | 'browser')[]
@@ -107,7 +106,7 @@ export async function prepareSpecHosts(): Promise<SpecHosts> {
   }
 }
 
-/** Runs the specs. `name` names the report. */
+/** Runs the specs. `name` is the report's file name. */
 export async function playwright(
   name: string,
   hosts: SpecHosts,
@@ -130,7 +129,7 @@ export async function playwright(
       '--pass-with-no-tests',
       ...(options.workers === undefined ? [] : [`--workers=${options.workers}`]),
       ...(engine === undefined ? [] : ['--grep-invert', engine === 'demo' ? '@lab' : '^(?!.*@lab)']),
-      // Tags are matched like titles, and stand behind them.
+      // Playwright matches the pattern against the title followed by the tags.
       '--grep',
       tag === undefined ? grep : `${grep}.*@${tag}\\b`,
       ...(options.files ?? []),

@@ -1,5 +1,5 @@
-// `npm run test:vm`: what needs a kernel with NFS and IPVS, on a swarm within a virtual machine (e2e/lab/vm-lab.sh). Its
-// disk is made once; it boots in a minute or three and goes down at the end, however that comes.
+// `npm run test:vm`: runs the tests that need NFS or IPVS on a swarm in a virtual machine (e2e/lab/vm-lab.sh).
+// The disk image is built once. The VM boots in one to three minutes, and always shuts down when this process exits.
 //   npm run test:vm -- restore     only files whose path contains this
 import { mkdirSync } from 'node:fs'
 import { spawnSync } from 'node:child_process'
@@ -33,7 +33,7 @@ const vm = async (verb: string, limit: number, ...more: string[]): Promise<void>
 mkdirSync(join(root, 'test-results', 'reports'), { recursive: true })
 await installMissing(vmPackages)
 await vm('check', minutes)
-process.stdout.write('Starting the virtual machine (its disk is made the first time)\n')
+process.stdout.write('Starting the virtual machine (the first run builds its disk image)\n')
 await vm('up', 30 * minutes)
 // Set only now: `up` fails if another run owns the machine, and that run must keep it.
 up = true

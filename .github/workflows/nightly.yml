@@ -1,4 +1,4 @@
-# Every night: `npm run test:all`, each part on a machine of its own, `npm run test:package` and `npm run test:templates`.
+# Runs every night: `npm run test:all` (one runner per part), `npm run test:package` and `npm run test:templates`.
 name: nightly
 on:
   schedule: [{ cron: '17 2 * * *' }]
@@ -30,7 +30,7 @@ jobs:
       image: debian:12
       options: --privileged
     steps:
-      - name: Install what a bare Debian lacks
+      - name: Install Git and CA certificates
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
@@ -50,7 +50,7 @@ jobs:
       options: --privileged
       volumes: ['/mnt/lab:/var/tmp']
     steps:
-      - name: Install what a bare Debian lacks
+      - name: Install Git and CA certificates
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
@@ -73,13 +73,13 @@ jobs:
     name: ${{ matrix.part }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    # The lab needs root, network namespaces and a disk that is not an overlay for the engines' own overlays.
+    # The lab needs root, network namespaces and a real disk, because overlay2 does not work on overlayfs.
     container:
       image: debian:12
       options: --privileged
       volumes: ['/mnt/lab:/var/tmp']
     steps:
-      - name: Install what a bare Debian lacks
+      - name: Install Git and CA certificates
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q

@@ -32,7 +32,7 @@ jobs:
           fi
       - run: npm ci
       # Without the secrets, the macOS app is signed ad hoc and the Windows installer not at all. GitHub passes a secret that
-      # is not set as an empty text, which electron-builder takes for the path of a certificate.
+      # is not set as an empty string, which electron-builder treats as the path of a certificate.
       - name: Build the installers
         shell: bash
         env:

@@ -14,13 +14,13 @@ jobs:
   debian:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    # The lab needs root, network namespaces and a disk that is not an overlay for the engines' own overlays.
+    # The lab needs root, network namespaces and a real disk, because overlay2 does not work on overlayfs.
     container:
       image: debian:12
       options: --privileged
       volumes: ['/mnt/lab:/var/tmp']
     steps:
-      - name: Install what a bare Debian lacks
+      - name: Install Git and CA certificates
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
@@ -47,7 +47,7 @@ jobs:
       options: --privileged
       volumes: ['/mnt/lab:/var/tmp']
     steps:
-      - name: Install what a bare Debian lacks
+      - name: Install Git and CA certificates
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
@@ -62,7 +62,7 @@ jobs:
         if: failure()
         with: { name: test-results-data, path: test-results, retention-days: 7 }
 
-  # No lab there: types, lint, unit tests, and the specs on the demo swarm.
+  # macOS and Windows have no lab, so they run the type check, lint, unit tests and the specs on the demo swarm.
   others:
     strategy:
       fail-fast: false

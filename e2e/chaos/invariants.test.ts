@@ -79,7 +79,7 @@ describe('acknowledged writes', () => {
 
   const moved = { ...history('d'), taskAfter: movedTask }
 
-  test('the death of its own node excuses the move of an unpinned service', () => {
+  test('an unpinned service may move only if its node was killed', () => {
     expect(movedBySwarm(moved, 'node2')).toBe(true)
     expect(movedBySwarm(moved, 'node1')).toBe(false)
     expect(movedBySwarm(moved, undefined)).toBe(false)

@@ -1,4 +1,4 @@
-// What has to be true after every step. These functions are pure: runStep.ts collects the observations.
+// The invariants that must hold after every step. These functions are pure: runStep.ts collects the observations.
 import type { Backup } from './backupLedger.ts'
 import type { Task } from './lab.ts'
 import type { BackupRequest } from './step.ts'

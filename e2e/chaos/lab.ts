@@ -59,7 +59,7 @@ export class Lab {
     return `${this.#net}.${10 + Number(node.slice('node'.length))}`
   }
 
-  /** Runs a verb of lab.sh and returns its stdout. */
+  /** Runs a lab.sh command and returns its stdout. */
   async control(...args: string[]): Promise<string> {
     const { code, output, stdout } = await run(SCRIPT, args, { env: this.#env, timeout: COMMAND_TIMEOUT_MS })
     if (code !== 0) throw new Error(`lab.sh ${args.join(' ').slice(0, 120)} failed: ${output.trim()}`)

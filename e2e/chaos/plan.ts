@@ -30,7 +30,7 @@ export const actionKindNames = actionKinds.map(({ kind }) => kind)
 
 const FAILURE_PERCENT = 50
 
-/** Actions and failures are drawn like cards from a deck, so that a short run still meets every kind. */
+/** Actions and failures are drawn like cards from a deck, so that a short run still covers every kind. */
 export function* planSteps(seed: number): Generator<Step, never> {
   const actions = deal(
     new Random(`${seed}/actions`),

@@ -28,7 +28,7 @@ export class StepRunner {
   readonly #lab: Lab
   readonly #swarmdeck: Swarmdeck
   readonly #ledger: BackupLedger
-  /** What the last step left. A loss is reported once: the next step starts from what remains. */
+  /** The state after the last step. A loss is reported once, because the next step starts from this state. */
   #snapshots: Readonly<Record<WorkloadName, Snapshot>>
 
   constructor(

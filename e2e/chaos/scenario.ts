@@ -1,4 +1,4 @@
-// Sets up the swarm that the steps work on, and does the administrator's chores between steps.
+// Sets up the swarm for the chaos test, and resets the workloads between steps.
 import { type Lab, MANAGER, NODES, retry, type Task } from './lab.ts'
 import { initialLocations, stackFile } from './stackFile.ts'
 import { OPERATION_TIMEOUT_S, type Swarmdeck } from './swarmdeck.ts'

@@ -1,4 +1,4 @@
-// What a step of the chaos test consists of: one action through Swarmdeck and, sometimes, one failure.
+// A step of the chaos test consists of one action through Swarmdeck and, sometimes, one injected failure.
 import type { Backup } from './backupLedger.ts'
 import type { Lab, Task } from './lab.ts'
 import type { Outcome, Swarmdeck } from './swarmdeck.ts'
@@ -19,7 +19,7 @@ export interface Action {
   readonly description: string
   /** No failure is injected, because the action itself works on the nodes. */
   readonly withoutFailure?: boolean
-  /** An action that has to run first, as a step of its own. */
+  /** An action that has to run first, as a separate step. */
   prerequisite?(context: Context): Action | null
   run(context: Context): Promise<ActionResult>
 }
@@ -34,7 +34,7 @@ export interface ActionResult {
   readonly deletedWrites?: readonly string[]
   /** Runs once the failure is over, before the services have to run again. Returns claims that are false. */
   finish?(): Promise<string[]>
-  /** Runs once the failure is over. Returns what a rule changed although it must not. */
+  /** Runs once the failure is over. Returns the changes that a rule made but should not have. */
   findHarm?(): Promise<string[]>
   /** Runs after a success, once the services run again. Returns claims that are false. */
   verify?(after: Pick<Context, 'tasks' | 'backups'>): string[] | Promise<string[]>

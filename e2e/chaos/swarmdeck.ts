@@ -88,7 +88,7 @@ export class Swarmdeck {
     await retry(async () => {
       const { success, error, unreached } = await this.#request('GET', '/api/swarm/volumes')
       if (!success || unreached.length > 0)
-        throw new Error(`Swarmdeck does not reach every node: ${error || JSON.stringify(unreached)}`)
+        throw new Error(`Swarmdeck cannot reach every node: ${error || JSON.stringify(unreached)}`)
     })
   }
 
@@ -99,7 +99,7 @@ export class Swarmdeck {
     return data
   }
 
-  /** Runs an action to its end. The test never sends `acceptDataLoss`. */
+  /** Runs an action to completion. The test never sends `acceptDataLoss`. */
   act(action: ActionInput): Promise<Outcome> {
     return this.change('POST', `/api/actions?wait=${OPERATION_TIMEOUT_S}`, action)
   }

@@ -63,7 +63,7 @@ export class DesktopApp {
       env: this.#env(options),
       cwd: this.#options.folders.home,
       ...(this.#options.acceptDownloads === true && { acceptDownloads: true }),
-      // The default folder is closed to the user who runs Electron.
+      // The user who runs Electron cannot access the default folder.
       artifactsDir: this.#path('downloads'),
     })
     app.context().setDefaultTimeout(this.#options.actionTimeoutMs ?? 30_000)

@@ -87,7 +87,7 @@ export async function startDesktopSession(): Promise<DesktopSession> {
   return {
     runtime: { ...original, distDir, executable },
     user,
-    // The repository may be closed to the ordinary user. Always copying keeps both cases the same.
+    // The ordinary user may not have access to the repository. Always copying keeps both cases the same.
     appDir: user === null ? projectDir : copyForUser(projectDir, ['package.json', 'out', 'build']),
     playwrightExecutable: process.platform === 'win32' ? undefined : launcher,
     cacheDir,

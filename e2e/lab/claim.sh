@@ -1,8 +1,8 @@
-# Who owns a lab's folder, names and addresses; and how what a dead one left is swept. Sourced by lab.sh.
-CLAIMS=/run/swarmdeck-lab                              # one file a NAME, holding the folder of the lab that bears it
+# Tracks which process owns a lab's folder, names and addresses, and cleans up abandoned labs. Sourced by lab.sh.
+CLAIMS=/run/swarmdeck-lab                              # one file per NAME, containing the path of that lab's folder
 
-# A process is known by its number and its start, so that a number used again is not mistaken for it. A zombie is dead.
-# In bash alone, as what else is asked each time: every command of a test on a host comes by here.
+# A process is identified by its PID and start time, because PIDs are reused. Zombies count as dead.
+# This uses only Bash builtins, because it runs for every command that a test sends to a host.
 born() {
   local stat
   { read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 0
@@ -12,10 +12,10 @@ born() {
 identity() { echo "$1 $(born "$1")"; }
 alive() { local pid start; read -r pid start <<<"$1"; [ -n "$pid" ] && [ -n "$start" ] && [ "$(born "$pid")" = "$start" ]; }
 
-# Is the lab in folder $1 in use? Its owner is the process it belongs to, or, once it stands on its own, its registry.
+# Checks if the lab in folder $1 is in use. Its owner is LAB_OWNER or, without one, its registry process.
 lives() { [ -e "$1/owner" ] && alive "$(<"$1/owner")"; }
 
-# One `up` or `down` at a time on this machine.
+# Allows only one `up` or `down` at a time on this computer.
 with_lock() {
   mkdir -p "$CLAIMS"; exec 9>"$CLAIMS/.lock"
   flock -w 60 9 || fail "another lab.sh has been busy for a minute; is it stuck? (lock: $CLAIMS/.lock)"
@@ -23,18 +23,18 @@ with_lock() {
   exec 9>&-
 }
 
-# Takes folder, names and addresses for this lab, or says who has them. Sweeps what belongs to nobody alive.
+# Reserves the lab's folder, names and addresses, or reports who uses them. Cleans up labs whose owner has exited.
 claim() {
   local holder device
-  [[ $NAME =~ ^[a-z]{1,6}$ ]] || fail "LAB_NAME is 1 to 6 lower-case letters, not '$NAME'"
-  [[ $NET =~ ^[0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3}$ ]] || fail "LAB_NET is the first three bytes of an address, as in 10.79.0, not '$NET'"
+  [[ $NAME =~ ^[a-z]{1,6}$ ]] || fail "LAB_NAME must be 1 to 6 lowercase letters, not '$NAME'"
+  [[ $NET =~ ^[0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3}$ ]] || fail "LAB_NET must be the first three octets of an address, such as 10.79.0, not '$NET'"
   [ "$(id -u)" = 0 ] || fail "needs root"
-  ! lives "$LAB" || taken "already up in $LAB (LAB=$LAB lab.sh down first)"
+  ! lives "$LAB" || taken "a lab is already running in $LAB (run LAB=$LAB lab.sh down first)"
   if [ -e "$LAB/settings" ]; then (. "$LAB/settings"; SWITCH="$NAME-switch"; sweep); fi
-  [ -z "$(ls -A "$LAB" 2>/dev/null)" ] || fail "$LAB is no lab's folder and not empty; choose another with LAB="
+  [ -z "$(ls -A "$LAB" 2>/dev/null)" ] || fail "$LAB is not empty and is not a lab folder; choose another with LAB="
   holder=$(cat "$CLAIMS/$NAME" 2>/dev/null || true)
   if [ -n "$holder" ] && [ "$holder" != "$LAB" ]; then
-    ! lives "$holder" || taken "the names $NAME-… belong to the lab in $holder, which is up; choose others with LAB_NAME="
+    ! lives "$holder" || taken "the names $NAME-… belong to the lab in $holder, which is running; choose others with LAB_NAME="
   fi
   if [ -n "$holder" ]; then (LAB=$holder; [ ! -e "$LAB/settings" ] || . "$LAB/settings"; sweep); fi
   if [ -e "/run/netns/$SWITCH" ] || ip link show "$NAME-up" >/dev/null 2>&1; then
@@ -50,19 +50,19 @@ claim() {
   [ -z "${LAB_OWNER:-}" ] || { setsid "$HERE/lab.sh" guard </dev/null >/dev/null 2>&1 9>&- & echo $! >"$LAB/guard"; disown; }
 }
 
-# A lab takes half a gigabyte. Engines write each small step through to the disk, and wait for it: with memory to spare they need not.
+# A lab needs about 500 MB. Docker syncs every small write to disk, so a tmpfs is faster if there is enough memory.
 has_memory() { [ "$(awk '/^MemAvailable/ {print $2}' /proc/meminfo)" -gt $((8 * 1024 * 1024)) ]; }
 
-# The lab is complete: without an owner it stands on its own until somebody takes it down.
+# Called once the lab has started. Without LAB_OWNER, the lab keeps running until `lab.sh down`.
 settle() { [ -n "${LAB_OWNER:-}" ] || cp "$LAB/registry.pid" "$LAB/owner"; }
 
-# Waits for the owner's end, then takes the lab down: so a killed test run leaves nothing.
+# Removes the lab when its owner exits, so that a killed test run leaves nothing behind.
 guard() {
   local owner; owner=$(cat "$LAB/owner")
   export LAB
   while alive "$owner"; do
     sleep 2
-    [ "$(cat "$LAB/owner" 2>/dev/null)" = "$owner" ] || exit 0       # taken down meanwhile
+    [ "$(cat "$LAB/owner" 2>/dev/null)" = "$owner" ] || exit 0       # already removed
   done
   with_lock sweep_owned "$owner"
 }
@@ -70,7 +70,7 @@ guard() {
 # Another run may have claimed the folder since owner $1 released it.
 sweep_owned() { [ "$(cat "$LAB/owner" 2>/dev/null)" != "$1" ] || sweep; }
 
-# Removes everything this lab consists of: processes, namespaces, links, control groups, files.
+# Removes the lab's processes, namespaces, network interfaces, cgroups and files.
 sweep() {
   local space pid
   if [ -e "$LAB/guard" ] && [ "$(cat "$LAB/guard")" != $$ ]; then kill "$(cat "$LAB/guard")" 2>/dev/null || true; fi
@@ -95,7 +95,7 @@ sweep() {
 
 spaces() { find /run/netns -maxdepth 1 \( -name "$NAME-node[0-9]*" -o -name "$SWITCH" \) -printf '%f\n' 2>/dev/null; }
 
-# Kills every process in network namespace $1 and waits for their end (at most 5 s).
+# Kills every process in network namespace $1 and waits up to 5 s for them to exit.
 empty() {
   local pids
   for _ in $(seq 50); do

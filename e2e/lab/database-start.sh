@@ -1,9 +1,9 @@
 #!/bin/sh
-# The entrypoint of the lab's databases: what the official images do at their first start, as far as tests need it.
+# The entrypoint of the lab's database images. It initializes them like the official images, as far as tests need it.
 set -e
 value() { eval "v=\${$1:-} f=\${$1_FILE:-}"; [ -n "$v" ] || [ -z "$f" ] || v=$(cat "$f"); printf %s "$v"; }
 as="setpriv --init-groups --reuid"
-# Runs the scripts of a first start. Arguments: the client that reads SQL.
+# Runs the init scripts. The arguments are the client command that reads SQL from stdin.
 initialize() {
   ls /docker-entrypoint-initdb.d >/dev/null
   for script in /docker-entrypoint-initdb.d/*; do
@@ -31,7 +31,7 @@ case $1 in
       $as postgres --regid postgres pg_ctl -D "$PGDATA" -m fast -w stop >/dev/null
       unset PGPASSWORD
     fi
-    # SIGINT is its quick shutdown, and what the official image is stopped with.
+    # Like the official image, this one is stopped with SIGINT, which triggers PostgreSQL's fast shutdown.
     exec $as postgres --regid postgres "$@" -c "listen_addresses=*" ;;
   mariadbd)
     data=/var/lib/mysql; for word; do case $word in --datadir=*) data=${word#*=} ;; esac; done

@@ -1,5 +1,5 @@
-# Images of databases from Debian's packages, with the variables, folders and first start of the official images. Sourced by lab.sh.
-# They share one layer.
+# Builds database images from Debian packages, with the same variables, folders and initialization as the official
+# images. They share one layer. Sourced by lab.sh.
 
 # Every lab pulls the layer, so it holds little besides the servers and their clients.
 UNUSED_IN_DATABASES=(
@@ -8,7 +8,7 @@ UNUSED_IN_DATABASES=(
   ./usr/bin/mariadb-{binlog,conv,import,plugin,show,slap,waitpid} ./usr/bin/{innochecksum,perror,replace,resolve_stack_dump,docker-entrypoint.sh}
 )
 
-# $1 empty: those of Debian 12; newer: those of Debian 13
+# $1: empty for the versions in Debian 12, or "newer" for the versions in Debian 13
 push_databases() {
   local name=databases postgres=15 mariadb=10.11 redis=7 root cache image
   [ "$1" != newer ] || { name=databases-newer postgres=17 mariadb=11.8 redis=8; }
@@ -39,7 +39,7 @@ build_databases() {
   push_database "redis:$redis" /data 'LANG=C.UTF-8' redis-server 'WORKDIR /data'
 }
 
-# $1 name:tag, $2 folder of its data, $3 variables, $4 the server, $5 one more Dockerfile line
+# $1 name:tag, $2 data folder, $3 environment variables, $4 server command, $5 extra Dockerfile line
 push_database() {
   printf 'FROM databases\nENV %s LAB_SERVER=%s\nVOLUME %s\n%s\nENTRYPOINT ["docker-entrypoint.sh"]\nCMD ["%s"]\n' "$3" "$4" "$2" "${5:-}" "$4" \
     | on node1 docker build -q -t "$REGISTRY/$1" - >/dev/null 2>&1

@@ -1,4 +1,4 @@
-// A lab of a test's own: fresh hosts in no swarm, some of other systems, gone when the test (or its process) ends.
+// Starts a dedicated lab for one test. The lab is removed when the test finishes or its process exits.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 
 const execute = promisify(execFile)
 const script = join(import.meta.dirname, 'lab.sh')
-/** lab.sh's exit code for "somebody alive has this folder, these names or these addresses". */
+/** lab.sh exits with this code if the folder, names or addresses are already in use. */
 const taken = 3
 const letters = 'abcdefghijklmnopqrstuvwxyz'
 
@@ -15,11 +15,11 @@ const letters = 'abcdefghijklmnopqrstuvwxyz'
 export const canStartLab = 'SWARMDECK_OWN_LABS' in process.env || 'SWARMDECK_LAB' in process.env
 
 export interface FreshLabOptions {
-  /** Hosts of this machine's own system, from node1 on. */
+  /** The number of hosts with this computer's operating system, starting at node1. */
   readonly hosts: number
-  /** More hosts by name, each of another system: `bare` has no Docker, `sid` and `trixie` have newer Engines. */
+  /** Extra hosts and their base systems. `bare` has no Docker; `sid` and `trixie` have newer Docker versions. */
   readonly more?: Readonly<Record<string, 'bare' | 'sid' | 'trixie'>>
-  /** Forms a swarm with that many managers (node1 …); 0 or absent: none. */
+  /** Creates a swarm with this many managers, starting at node1. The default, 0, creates no swarm. */
   readonly managers?: number
 }
 
@@ -32,7 +32,7 @@ export interface FreshLab {
   fingerprint(node: string): string
   /** The path of root's key; also accepted for `ops`. */
   readonly key: string
-  /** An ssh endpoint to a host as root, its key pinned. */
+  /** An SSH endpoint for root, with the host key pinned. */
   ssh(node: string): {
     kind: 'ssh'
     host: string
@@ -45,22 +45,22 @@ export interface FreshLab {
   }
   /** Runs a command on a host as root; rejects with its stderr. */
   exec(node: string, ...command: string[]): Promise<string>
-  /** Any verb of lab.sh: kill, start, cut, heal, add, uplink, reset. */
+  /** Runs a lab.sh command, such as kill, start, cut, heal, add, uplink or reset. */
   lab(verb: string, ...args: string[]): Promise<string>
   down(): Promise<void>
 }
 
-/** Why there are no hosts of such a system; null where there are. Bases are made by `lab.sh base SUITE`. */
+/** Returns a skip reason if a base system is missing, or null. `lab.sh base SUITE` builds base systems. */
 export function noBase(...suites: readonly ('bare' | 'sid' | 'trixie')[]): string | null {
   const missing = suites.filter(
     (suite) => !existsSync(join(process.env['BASES'] ?? '/var/tmp', `lab-base-${suite}`, 'usr/sbin/sshd')),
   )
   return missing.length === 0
     ? null
-    : `no base system ${missing.join(', ')}: e2e/lab/lab.sh base ${missing[0]}`
+    : `missing base system ${missing.join(', ')}: run e2e/lab/lab.sh base ${missing[0]}`
 }
 
-/** Brings the hosts up on free names and addresses; rejects with lab.sh's words. */
+/** Starts the hosts with unused names and addresses. Rejects with the output of lab.sh. */
 export async function freshLab({ hosts, more = {}, managers = 0 }: FreshLabOptions): Promise<FreshLab> {
   for (let slot = 0; slot < 40; slot += 1) {
     const folder = `/var/tmp/swarmdeck-fresh-${slot}`
@@ -119,5 +119,5 @@ export async function freshLab({ hosts, more = {}, managers = 0 }: FreshLabOptio
       down,
     }
   }
-  throw new Error('no free name for a lab: too many are up')
+  throw new Error('Cannot start a lab, because too many labs are running.')
 }

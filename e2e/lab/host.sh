@@ -1,7 +1,7 @@
-# One host of the lab: its disk, its network cable, its power switch, and what its PID 1 does. Sourced by lab.sh.
+# Creates, starts and stops a lab host, including its disk, network and init process. Sourced by lab.sh.
 
-# The switch all hosts and this machine plug into. It is a bridge in a namespace of its own, so that no packet between two
-# hosts passes this machine's packet filter, which a Docker that is here already may have closed.
+# The bridge that connects the hosts and this computer. It has its own namespace, so that traffic between hosts
+# bypasses this computer's firewall, which an existing Docker installation may have set to drop it.
 make_switch() {
   ip netns add "$SWITCH"
   ip -n "$SWITCH" link set lo up
@@ -13,7 +13,7 @@ make_switch() {
   ip addr add "$NET.1/24" dev "$NAME-up"; ip link set "$NAME-up" up
 }
 
-# The network cable and card of a host. The card keeps its hardware address, as it does over a power loss.
+# Connects a host to the bridge. Its MAC address stays the same across restarts, as on real hardware.
 plug() {
   local node=$1 number=${1#node}
   ip netns add "$NAME-$node"
@@ -36,7 +36,7 @@ start_host() {
 
 powered() { [ -e "$LAB/$1/pid" ] && alive "$(<"$LAB/$1/pid")"; }
 
-# The first process within host $1.
+# Prints the PID of the init process of host $1.
 first_in() {
   local outer; read -r outer _ <"$LAB/$1/pid"
   if [ -e "/proc/$outer/task/$outer/children" ]; then echo $(<"/proc/$outer/task/$outer/children"); else pgrep -P "$outer"; fi
@@ -50,7 +50,7 @@ stop_host() {
   rm -f "$LAB/$node/pid"
 }
 
-# On a machine that is very busy an engine gives up on its containerd after 15 s: it is started again.
+# On a very busy computer, dockerd exits after waiting 15 s for containerd, so it is restarted if necessary.
 wait_engine() {
   local try
   for try in $(seq 150); do
@@ -58,10 +58,10 @@ wait_engine() {
     [ $((try % 25)) != 0 ] || on "$1" pgrep -x dockerd >/dev/null || on "$1" service docker start >/dev/null || true
     sleep 0.2
   done
-  echo "lab: $1's engine did not start:" >&2; tail -n 5 "$LAB/$1/init.log" "$LAB/$1/disk/var/log/docker.log" >&2; return 1
+  echo "lab: Docker did not start on $1:" >&2; tail -n 5 "$LAB/$1/init.log" "$LAB/$1/disk/var/log/docker.log" >&2; return 1
 }
 
-# Runs as PID 1 of a host, already inside its namespaces: a disk of its own over this machine's, then its services.
+# Runs as PID 1 inside the host's namespaces. Mounts an overlay as its root file system, then starts its services.
 host_init() {
   local node=$1 root BASE; LAB=$2; root="$LAB/$node/root"; BASE=$(cat "$LAB/$node/base")
   hostname "$node"
@@ -69,11 +69,11 @@ host_init() {
   mount -t overlay overlay -o "lowerdir=$BASE,upperdir=$LAB/$node/disk,workdir=$LAB/$node/work" "$root"
   mount --rbind /dev "$root/dev"
   mount -t proc proc "$root/proc"
-  mount -t sysfs sysfs "$root/sys"                      # shows this host's own network devices …
-  mount --rbind /sys/fs/cgroup "$root/sys/fs/cgroup"    # … but not the cgroups, so bring them along
+  mount -t sysfs sysfs "$root/sys"                      # shows this host's network devices
+  mount --rbind /sys/fs/cgroup "$root/sys/fs/cgroup"    # a new sysfs does not include the cgroups
   for dir in run tmp; do mount -t tmpfs tmpfs "$root/$dir"; done; chmod 1777 "$root/tmp"
   mkdir -p "$root/var/lib/docker"
-  mount --bind "$LAB/$node/docker" "$root/var/lib/docker"   # overlay2 can't stand on an overlay
+  mount --bind "$LAB/$node/docker" "$root/var/lib/docker"   # overlay2 does not work on overlayfs
   cd "$root"; mkdir -p .machine; pivot_root . .machine; cd /
   umount -l /.machine
   mkdir -p /run/sshd /run/lock; ln -sfn /run /var/run
@@ -83,11 +83,11 @@ host_init() {
   while :; do sleep 3600 & wait $!; done
 }
 
-# The disk of a host over base system $2: users, keys, name, services' settings. Nothing runs yet.
+# Prepares a host's disk on top of base system $2: users, keys, hostname and service configuration.
 make_host() {
   local node=$1 disk="$LAB/$1/disk" BASE port user
   BASE=$(base_of "$2")
-  [ -x "$BASE/usr/sbin/sshd" ] || fail "no base system for ${2:-this machine}: lab.sh base $2, or apt-get install docker.io openssh-server"
+  [ -x "$BASE/usr/sbin/sshd" ] || fail "no base system for ${2:-this computer}: run lab.sh base $2, or apt-get install docker.io openssh-server"
   mkdir -p "$LAB/$node"/{docker,work,root}; echo "$BASE" >"$LAB/$node/base"
   mkdir -p "$disk"/{etc/docker,etc/ssh,etc/default,root/.ssh,root/.docker,home/ops/.ssh,home/guest}
 
@@ -105,10 +105,10 @@ make_host() {
   cat "$LAB/id_ed25519.pub" "$LAB/id_locked.pub" >"$disk/root/.ssh/authorized_keys"
   cp "$disk/root/.ssh/authorized_keys" "$disk/home/ops/.ssh/"
   chown -R 2001:2001 "$disk/home/ops"; chown -R 2002:2002 "$disk/home/guest"
-  echo '{}' >"$disk/root/.docker/config.json"               # not the logins of this machine's root
-  # Nor what its shell does at each login: sshd starts one a command, and version switchers take half a second each.
+  echo '{}' >"$disk/root/.docker/config.json"               # hides this computer's registry credentials
+  # Hide root's startup files too: sshd starts a shell for every command, and version managers add half a second each.
   : >"$disk/root/.bashrc"; : >"$disk/root/.profile"
-  echo 'nameserver 127.0.0.1' >"$disk/etc/resolv.conf"      # nobody listens: a look-up fails at once
+  echo 'nameserver 127.0.0.1' >"$disk/etc/resolv.conf"      # nothing listens here, so DNS lookups fail immediately
   { echo '127.0.0.1 localhost'; echo "$NET.2 registry.lab"; for i in $(seq 9); do echo "$NET.$((10 + i)) node$i"; done; } >"$disk/etc/hosts"
   echo "$node" >"$disk/etc/hostname"
   ssh-keygen -q -t ed25519 -N '' -C "$node" -f "$disk/etc/ssh/ssh_host_ed25519_key"
@@ -125,14 +125,14 @@ AllowStreamLocalForwarding $([ $port = 22 ] && echo yes || echo no)
 AllowTcpForwarding $([ $port = 22 ] && echo yes || echo no)
 CONFIG
   done
-  # Where root may not raise limits (a sandbox), Debian's init script gives up at `ulimit`: let it pass, also after an install.
+  # In a sandbox, root cannot raise limits, so Debian's init script fails at `ulimit`. Patch it now and after installs.
   mkdir -p "$disk/etc/apt/apt.conf.d" "$disk/etc/init.d"
   local mend="sed -i 's/^\\([[:space:]]*ulimit .*[^e]\\)\$/\\1 || true/' /etc/init.d/docker 2>/dev/null || true"
   echo "DPkg::Post-Invoke { \"$mend\"; };" >"$disk/etc/apt/apt.conf.d/99lab"
   [ ! -e "$BASE/etc/init.d/docker" ] || { cp -p "$BASE/etc/init.d/docker" "$disk/etc/init.d/"; (cd "$disk" && sh -c "${mend//\/etc/etc}"); }
-  # Not the identity of an engine that once ran on this machine, or all hosts would be one: hidden, as overlay hides what is deleted.
+  # Hide the base system's engine key with an overlay whiteout. Otherwise all hosts would have the same engine ID.
   [ ! -e "$BASE/etc/docker/key.json" ] || mknod "$disk/etc/docker/key.json" c 0 0
-  # Not the options of a Docker on this machine. A bare host has none: its package would ask what to do with a file that is there.
+  # Hide this computer's Docker options. Skip bare hosts, where dpkg would prompt about the existing file.
   [ ! -e "$BASE/etc/default/docker" ] || : >"$disk/etc/default/docker"
   cat >"$disk/etc/docker/daemon.json" <<JSON
 { "insecure-registries": ["$REGISTRY"], "storage-driver": "overlay2", "userland-proxy": false, "cgroup-parent": "/$NAME-$node" }

@@ -1,35 +1,36 @@
 #!/usr/bin/env bash
-# A real Docker Swarm lab on one Debian machine: N hosts, each with a disk of its own (an overlay over this machine's), network,
-# host name and processes, running dockerd (`service docker stop|start`; /etc/docker/daemon.json) and sshd, plus one registry. Needs root and, from Debian:
+# A real Docker Swarm lab on one Debian computer: a registry and N hosts. Each host has its own disk (an overlay on this
+# computer's), network, hostname and processes, and runs sshd and dockerd (`service docker stop|start`, configured in
+# /etc/docker/daemon.json). Needs root and these Debian packages:
 #   docker.io docker-registry openssh-server openssh-client iproute2 iptables busybox-static util-linux procps openssl
 #
-#   lab.sh check             can a lab run here? Silent if so, else says why not
+#   lab.sh check             check that a lab can run here; prints the reason if it cannot
 #   lab.sh up [N]            start N hosts (default 3), the registry and the sample images; no swarm yet
-#   lab.sh down              stop all and delete the lab's state
+#   lab.sh down              stop everything and delete the lab's state
 #   lab.sh swarm             form a swarm: node1 manager, the rest workers (node1..3 managers with MANAGERS=3)
-#   lab.sh reset             every host leaves its swarm; services, networks and volumes are gone
-#   lab.sh exec NODE CMD…    run CMD on NODE, as if root logged in there
-#   lab.sh kill NODE         power loss: every process of NODE dies at once
-#   lab.sh start NODE        power on again (its disk, so its swarm membership, is kept)
+#   lab.sh reset             make every host leave its swarm, and remove services, networks and volumes
+#   lab.sh exec NODE CMD…    run CMD on NODE as root
+#   lab.sh kill NODE         simulate a power loss by killing every process on NODE
+#   lab.sh start NODE        power on again (NODE keeps its disk and its swarm membership)
 #   lab.sh cut NODE / heal NODE   unplug / replug NODE's network cable
 #   lab.sh registry stop|start    stop the registry, or start it again with its images (only in a lab with LAB_OWNER)
 #   lab.sh disk SIZE         mount a file system of SIZE (as in 256m) at $LAB/disk, for tests that fill a disk
-#   lab.sh status            one line a host
-#   lab.sh whole             the swarm again as `swarm` formed it, whatever was done to it; silent where nothing was wrong
-#   lab.sh base SUITE        once, under a minute: a base system with another Engine (needs debootstrap); then SUITE=… lab.sh up
-#                            machine's own = Engine 20.10 (API 1.41) · trixie = 26.1 (1.45) · sid = 28.5 (1.51), with Compose v2
+#   lab.sh status            print the address and swarm state of each host
+#   lab.sh whole             recreate the swarm if any node is down, drained or has the wrong role
+#   lab.sh base SUITE        build a base system with another Engine for SUITE=… lab.sh up (under a minute; needs debootstrap)
+#                            default = Engine 20.10 (API 1.41) · trixie = 26.1 (1.45) · sid = 28.5 (1.51), with Compose v2
 #                            · bare = no Docker at all
-#   lab.sh databases [newer] pushes postgres:15, mariadb:10.11 and redis:7 to the registry (needs debootstrap, once); newer: 17, 11.8 and 8
-#   lab.sh add NODE [SUITE]  one more host, of any of these (node4 bare: a fresh machine without Docker)
-#   lab.sh uplink on|off     lets the hosts reach the package registry, so that `apt-get install docker.io` works on them
+#   lab.sh databases [newer] push postgres:15, mariadb:10.11 and redis:7 to the registry (needs debootstrap, once); newer: 17, 11.8 and 8
+#   lab.sh add NODE [SUITE]  add a host with any base system ("add node4 bare" adds a server without Docker)
+#   lab.sh uplink on|off     let the hosts reach the package registry, so that `apt-get install docker.io` works on them
 #
-# Several labs stand side by side when each has its own LAB (folder, default /var/tmp/swarmdeck-lab), LAB_NAME (1 to 6 lower-case
-# letters before every network and cgroup name, default deck) and LAB_NET (first three bytes of its addresses, default 10.79.0).
-# `up` needs all three; the other verbs need LAB only. With LAB_OWNER=PID the lab takes itself down when that process ends,
-# however it ends. What a killed `up` left is swept by the next one; a lab that is alive is never swept.
+# Several labs can run at once if each has its own LAB (folder, default /var/tmp/swarmdeck-lab), LAB_NAME (a prefix of 1 to 6
+# lowercase letters for network and cgroup names, default deck) and LAB_NET (first three octets, default 10.79.0).
+# `up` needs all three; the other commands need only LAB. With LAB_OWNER=PID, the lab is removed when that process exits,
+# even if it is killed. `up` cleans up after an interrupted `up`, but never removes a running lab.
 #
 # Address of nodeI: $LAB_NET.(10+I). SSH: port 22 for normal use; port 2222 refuses stream-local and TCP
-# forwarding (so a client has to fall back to `docker system dial-stdio`). Logins:
+# forwarding (so a client has to fall back to `docker system dial-stdio`). Accounts:
 #   root  key  $LAB/id_ed25519           ops   password "swarm" or the same key; in group docker
 #   root  key  $LAB/id_locked (passphrase "open sesame")   guest password "guest"; NOT in group docker
 # Registry: registry.lab:5000 (plain HTTP, known to every host; from this machine $LAB_NET.2:5000). Images pushed there by `up`:
@@ -37,16 +38,16 @@
 #   sick:1.0 (healthcheck always fails) · chatty:1.0 (prints RATE lines/s, env RATE, default 10)
 # Not possible on a kernel without IPVS and NFS: the ingress routing mesh and NFS mounts. Publish ports in mode=host here.
 #
-# A Docker that is already on this machine is left alone: no socket, folder or packet filter rule of it is used or changed.
+# An existing Docker installation is not affected: the lab does not use or change its sockets, folders or firewall rules.
 set -euo pipefail
 export PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 LAB=${LAB:-/var/tmp/swarmdeck-lab}
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 REGISTRY=registry.lab:5000
-SUITE=${SUITE:-}                                   # empty: hosts run what this machine has installed
+SUITE=${SUITE:-}                                   # if empty, hosts use this computer's system
 NAME=${LAB_NAME:-deck}
 NET=${LAB_NET:-10.79.0}
-# A lab that stands knows its own names: a verb given only LAB cannot miss it.
+# A running lab stores its name and subnet, so later commands need only LAB.
 if [ -e "$LAB/settings" ] && [ "${1:-}" != up ]; then . "$LAB/settings"; fi
 SWITCH="$NAME-switch"
 FORWARD=/run/swarmdeck-lab.forward
@@ -57,11 +58,11 @@ FORWARD=/run/swarmdeck-lab.forward
 . "$HERE/databases.sh"
 
 fail() { echo "lab: $*" >&2; exit 1; }
-taken() { echo "lab: $*" >&2; exit 3; }                # a code of its own: other names would do
+taken() { echo "lab: $*" >&2; exit 3; }                # tells the caller to retry with other names
 base_of() { [ -n "$1" ] && echo "${BASES:-/var/tmp}/lab-base-$1" || echo /; }
 address() { echo "$NET.$((10 + ${1#node}))"; }
 hosts() { find "$LAB" -maxdepth 1 -name 'node*' -printf '%f\n' 2>/dev/null | sort -V; }
-known() { [[ ${1:-} =~ ^node[1-9][0-9]?$ ]] && [ -d "$LAB/$1" ] || fail "no host ${1:-(none given)} in $LAB; there: $(hosts | paste -sd' ')"; }
+known() { [[ ${1:-} =~ ^node[1-9][0-9]?$ ]] && [ -d "$LAB/$1" ] || fail "no host ${1:-(none given)} in $LAB; available hosts: $(hosts | paste -sd' ')"; }
 
 # Runs a command inside a host, with the environment of a fresh login rather than the caller's.
 on() {
@@ -86,7 +87,7 @@ check() {
       && ip -n "$NAME-probe-$$" link add br0 type bridge && ip -n "$NAME-probe-$$" link add v0 type veth peer name v1 \
       && mkdir -p "$probe"/{disk,work,root} \
       && unshare --mount mount -t overlay overlay -o "lowerdir=/,upperdir=$probe/disk,workdir=$probe/work" "$probe/root"
-  ) || why="this kernel or sandbox refuses what a lab is made of: ${why:-no reason given}"
+  ) || why="this kernel or sandbox does not allow the namespaces, bridges or mounts that a lab needs: ${why:-no reason given}"
   ip netns del "$NAME-probe-$$" 2>/dev/null || true
   rm -rf "$probe"
   [[ $why != this\ kernel* ]] || fail "$(echo "$why" | head -n 1)"
@@ -97,13 +98,13 @@ up() {
   [[ $count =~ ^[1-9]$ ]] || fail "up takes a number of hosts from 1 to 9, not '$count'"
   with_lock claim
   trap 'exit 130' INT; trap 'exit 143' TERM HUP
-  trap '[ $? = 0 ] || { echo "lab: did not come up; sweeping" >&2; with_lock sweep; }' EXIT
+  trap '[ $? = 0 ] || { echo "lab: failed to start; cleaning up" >&2; with_lock sweep; }' EXIT
   ssh-keygen -q -t ed25519 -N '' -C lab -f "$LAB/id_ed25519"
   ssh-keygen -q -t ed25519 -N 'open sesame' -C lab -f "$LAB/id_locked"
   make_switch
   start_registry
   for i in $(seq "$count"); do make_host "node$i" "$SUITE"; done
-  # LAB_PACE=one: the next one when the engine before answers, where a single processor has to start them all.
+  # LAB_PACE=one starts the hosts one at a time, for systems with a single CPU.
   for i in $(seq "$count"); do start_host "node$i"; [ "${LAB_PACE:-}" != one ] || wait_engine "node$i"; done
   for i in $(seq "$count"); do wait_engine "node$i"; done
   push_images
@@ -125,22 +126,22 @@ base() {
     databases-newer) suite=trixie; engine=postgresql,mariadb-server,redis-server ;;
     *) fail "base takes trixie, sid, bare, databases or databases-newer" ;;
   esac
-  exec 8>"$root.lock"; flock 8                       # two at once would empty each other's folder
-  [ ! -x "$root/usr/sbin/sshd" ] || { echo "lab: $root stands already"; return 0; }
+  exec 8>"$root.lock"; flock 8                       # concurrent builds would delete each other's files
+  [ ! -x "$root/usr/sbin/sshd" ] || { echo "lab: $root already exists"; return 0; }
   command -v debootstrap >/dev/null || fail "needs debootstrap: apt-get install debootstrap"
   mirror=${MIRROR:-$(cat /etc/apt/sources.list.d/debian.sources /etc/apt/sources.list 2>/dev/null | sed -nE 's/^(URIs:|deb) +(\[[^]]*\] +)?([^ ]*debian[^ ]*).*/\3/p' | head -n 1 || true)}
-  [ -n "$mirror" ] || fail "no Debian mirror in apt's sources; name one with MIRROR="
-  umount "$root.part/proc" "$root.part/sys" 2>/dev/null || true   # left by one that was killed
+  [ -n "$mirror" ] || fail "no Debian mirror in apt's sources; set one with MIRROR="
+  umount "$root.part/proc" "$root.part/sys" 2>/dev/null || true   # left over from an interrupted build
   rm -rf --one-file-system "$root.part"; mkdir -p "$root.part"
   debootstrap --variant=minbase --include="$engine",openssh-server,openssh-client,iproute2,iptables,procps,kmod,nftables,busybox-static,openssl,ca-certificates,python3-minimal \
     "$suite" "$root.part" "$mirror" >"$root.log" || fail "debootstrap failed; its last lines: $(tail -n 3 "$root.log")"
   echo "deb $mirror $suite main" >"$root.part/etc/apt/sources.list"
-  rm -rf --one-file-system "$root"; mv "$root.part" "$root"      # only a finished base bears the name
+  rm -rf --one-file-system "$root"; mv "$root.part" "$root"      # renamed last, so a partial build is never used
 }
 
 add() {
   [[ ${1:-} =~ ^node[1-9]$ ]] || fail "add takes a name from node1 to node9, not '${1:-}'"
-  [ ! -d "$LAB/$1" ] || fail "$1 is there already"
+  [ ! -d "$LAB/$1" ] || fail "$1 already exists"
   make_host "$1" "${2:-}"; start_host "$1"
   for _ in $(seq 50); do on "$1" pgrep -x sshd >/dev/null 2>&1 && break; sleep 0.1; done
   [ "${2:-}" = bare ] || wait_engine "$1"
@@ -151,7 +152,7 @@ uplink() {
   rule=(POSTROUTING -s "$NET.0/24" ! -d "$NET.0/24" -o "$out" -j MASQUERADE)
   case ${1:-} in
     on)
-      # What forwarding was before any lab of this machine wanted it; the last one to close its uplink puts it back.
+      # Save the original IP forwarding setting. The last lab to turn off its uplink restores it.
       [ -e "$FORWARD" ] || sysctl -n net.ipv4.ip_forward >"$FORWARD"
       : >"$LAB/uplink"
       sysctl -qw net.ipv4.ip_forward=1
@@ -191,16 +192,16 @@ reset() {
   done
 }
 
-# What one test leaves broken shall not fail all that come after it.
+# Repairs the swarm, so that a test that breaks it does not fail all later tests.
 whole() {
   local node want='' seen
   for node in $(hosts); do want="$want$node ready active $([ "$node" = node1 ] && echo manager || echo worker)"$'\n'; done
   seen=$(on node1 timeout 20 docker node inspect --format '{{.Description.Hostname}} {{.Status.State}} {{.Spec.Availability}} {{.Spec.Role}}' \
     $(on node1 timeout 20 docker node ls -q 2>/dev/null) 2>/dev/null | sort -V) || true
   [ "$seen" != "${want%$'\n'}" ] || return 0
-  echo "lab: the swarm was not whole, so it is formed anew. It was: ${seen:-(no answer)}" | tr '\n' ' '; echo
+  echo "lab: recreating the damaged swarm. Its state was: ${seen:-(no response)}" | tr '\n' ' '; echo
   for node in $(hosts); do
-    ip -n "$SWITCH" link set "v${node#node}" up 2>/dev/null || true   # gone with the power
+    ip -n "$SWITCH" link set "v${node#node}" up 2>/dev/null || true   # a killed host has no interface
     powered "$node" || start_host "$node"
   done
   for node in $(hosts); do wait_engine "$node"; done

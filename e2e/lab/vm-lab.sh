@@ -1,29 +1,29 @@
 #!/usr/bin/env bash
-# The lab of lab.sh inside a virtual machine whose kernel has what this machine's may lack: NFS and CIFS, clients and servers, and
-# IPVS (the ingress routing mesh). The machine is User Mode Linux, a Linux kernel that runs as a plain process: it needs no KVM,
-# so it works where this machine is a virtual one itself, and its programs run at nearly full speed. Needs root and, from Debian:
+# Runs the lab of lab.sh in a VM whose kernel has features that this computer's may lack: NFS and CIFS (clients and servers)
+# and IPVS (for the ingress routing mesh). The VM is User Mode Linux, a kernel that runs as an ordinary process. It needs no
+# KVM, so it also works inside another VM, and programs run at nearly full speed. Needs root and these Debian packages:
 #   user-mode-linux debootstrap e2fsprogs iproute2 openssh-client
 #
-#   vm-lab.sh check          can it run here? Silent if so, else says why not
-#   vm-lab.sh build          make the disk image (once, a few minutes; kept in $VM)
-#   vm-lab.sh up             boot it and wait for the engines; NODES=n for another number than 3
+#   vm-lab.sh check          check that the VM can run here; prints the reason if it cannot
+#   vm-lab.sh build          build the disk image (takes a few minutes; cached in $VM)
+#   vm-lab.sh up             boot the VM and wait for Docker; NODES=n sets the number of nodes (default 3)
 #   vm-lab.sh exec CMD…      run CMD inside, e.g.: vm-lab.sh exec lab.sh swarm
 #   vm-lab.sh down           power off; the next `up` starts from a clean disk
 #
-# Folder: VM, default /var/tmp/swarmdeck-vm. With VM_OWNER=PID the machine goes down when that process ends, however it ends.
-# Its cable ends on this machine and leads nowhere else. The machine is a bastion (ProxyJump) at 10.76.0.2 (VM_NET for other first
-# three bytes), root with the key $VM/id_ed25519; node1..node3 are 10.77.0.11..13 behind it, logins and images as in lab.sh, and
-# the same key. Servers, both at 10.77.0.1:
+# VM sets the folder (default /var/tmp/swarmdeck-vm). With VM_OWNER=PID, the VM stops when that process exits or is killed.
+# The VM's network reaches only this computer. The VM is a bastion (ProxyJump) at 10.76.0.2 (VM_NET sets the first three
+# octets); log in as root with the key $VM/id_ed25519. Behind it, node1..node3 are 10.77.0.11..13. They accept the same key
+# and have the accounts and images of lab.sh. Both file servers are at 10.77.0.1:
 #   NFS   exports /srv/nfs (as :/ for NFSv4, read and write) and /srv/readonly (read only)
-#   CIFS  //10.77.0.1/team, user clerk, password "open sesame"; //10.77.0.1/papers is to read only, /open for guests too
+#   CIFS  //10.77.0.1/team, user clerk, password "open sesame"; //10.77.0.1/papers is read-only, and /open allows guests
 set -euo pipefail
 export PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 VM=${VM:-/var/tmp/swarmdeck-vm}
 LINK=${VM_NET:-10.76.0}
-TAP=vm-$(echo "$LINK" | cksum | cut -c1-8)              # the machine's cable, one a VM_NET
+TAP=vm-$(echo "$LINK" | cksum | cut -c1-8)              # one TAP device per VM_NET
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 NET=10.77.0
-. "$HERE/claim.sh"                                     # for: identity, alive
+. "$HERE/claim.sh"                                     # provides `identity` and `alive`
 
 fail() { echo "vm-lab: $*" >&2; exit 1; }
 inside() {
@@ -38,17 +38,17 @@ packages=docker.io,docker-registry,nfs-kernel-server,nfs-common,samba,openssh-se
 check() {
   local tool missing=''
   [ "$(uname -s)" = Linux ] && [ "$(uname -m)" = x86_64 ] || fail "needs Linux on x86_64, this is $(uname -sm)"
-  [ "$(id -u)" = 0 ] || fail "needs root, for its disk and its network cable"
+  [ "$(id -u)" = 0 ] || fail "needs root to create the VM's disk and network device"
   for tool in linux.uml debootstrap mke2fs ip ssh; do command -v "$tool" >/dev/null || missing="$missing $tool"; done
   [ -z "$missing" ] || fail "these programs are missing:$missing (apt-get install user-mode-linux debootstrap e2fsprogs iproute2 openssh-client)"
-  [ -e /dev/net/tun ] || fail "there is no /dev/net/tun, which its network cable needs"
+  [ -e /dev/net/tun ] || fail "needs /dev/net/tun for the VM's network"
 }
 
 build() {
   local mirror root="$VM/root"
   mkdir -p "$VM"
   mirror=${MIRROR:-$(cat /etc/apt/sources.list.d/debian.sources /etc/apt/sources.list 2>/dev/null | sed -nE 's/^(URIs:|deb) +(\[[^]]*\] +)?([^ ]*debian[^ ]*).*/\3/p' | head -n 1 || true)}
-  [ -n "$mirror" ] || fail "no Debian mirror in apt's sources; name one with MIRROR="
+  [ -n "$mirror" ] || fail "no Debian mirror in apt's sources; set one with MIRROR="
   if [ "$(cat "$root/.complete" 2>/dev/null)" != "$packages" ]; then
     rm -rf --one-file-system "$root"
     debootstrap --variant=minbase --include="$packages" \
@@ -62,7 +62,7 @@ build() {
   printf '#!/bin/sh\nexport LAB_NAME=vm LAB_NET=%s LAB=/var/tmp/swarm-lab LAB_PACE=one\nexec /opt/lab/lab.sh "$@"\n' "$NET" >"$root/usr/local/bin/lab.sh"
   chmod +x "$root/usr/local/bin/lab.sh"
   rm -rf "$root"/lib/modules/*; cp -r /usr/lib/uml/modules/. "$root/lib/modules/"
-  # That kernel has the older of the two packet filters only.
+  # The VM's kernel supports only legacy iptables, not nftables.
   for tool in iptables ip6tables; do ln -sfn "/usr/sbin/$tool-legacy" "$root/etc/alternatives/$tool"; done
   cat >"$root/etc/exports" <<'EXPORTS'
 /srv/nfs *(rw,no_root_squash,no_subtree_check,fsid=0)
@@ -95,7 +95,7 @@ SAMBA
   scripts_checksum >"$VM/scripts"
 }
 
-# What runs as PID 1 of the machine: its devices, the NFS server, then the lab.
+# Prints the VM's init script, which sets up devices, then starts the NFS server and the lab.
 guest_init() {
   cat <<'INIT'
 #!/bin/bash
@@ -123,21 +123,21 @@ for disk in /var/tmp/swarm-lab/node*/disk; do
   cat /root/.ssh/authorized_keys | tee -a $disk/root/.ssh/authorized_keys >>$disk/home/ops/.ssh/authorized_keys
 done
 iptables -P FORWARD ACCEPT
-smbd -D                                               # its address is there since the lab is
+smbd -D                                               # its address exists only after the lab has started
 touch /run/lab-ready; echo "lab ready after $(cut -d' ' -f1 /proc/uptime) s"
 while :; do sleep 3600 & wait $!; done
 INIT
 }
 
 up() {
-  ! running || fail "already up (vm-lab.sh down first)"
+  ! running || fail "the VM is already running (run vm-lab.sh down first)"
   [ -e "$VM/base.img" ] && [ "$(cat "$VM/scripts" 2>/dev/null)" = "$(scripts_checksum)" ] || build
   rm -f "$VM/disk.cow" "$VM/pid"
-  ip link del "$TAP" 2>/dev/null || true                 # of one that was killed
+  ip link del "$TAP" 2>/dev/null || true                 # left over from a killed VM
   [ -z "$(ip -o -4 addr show to "$LINK.0/24")" ] || fail "the addresses $LINK.x are in use here; choose others with VM_NET="
   ip tuntap add dev "$TAP" mode tap; ip addr add "$LINK.1/24" dev "$TAP"; ip link set "$TAP" up
-  # In a process namespace of its own: a kernel that is a process has a process for each of its own, and all go with it.
-  # On one processor: each system call switches between two processes, which is much slower across processors.
+  # User Mode Linux starts a host process for each guest process. A PID namespace makes them all exit with the kernel.
+  # It is pinned to one CPU, because each system call switches between two processes, which is much slower across CPUs.
   setsid env -u TMPDIR taskset -c "$(taskset -pc $$ | grep -o '[0-9]*$')" unshare --pid --fork --kill-child --mount-proc \
     linux.uml mem="${MEMORY:-4096}M" ubd0="$VM/disk.cow,$VM/base.img" root=/dev/ubda rw init=/init quiet \
     eth0=tuntap,"$TAP" con=null con0=null,fd:1 \
@@ -145,29 +145,29 @@ up() {
   identity $! >"$VM/pid"; disown
   [ -z "${VM_OWNER:-}" ] || { identity "$VM_OWNER" >"$VM/owner"; VM=$VM setsid "$HERE/vm-lab.sh" guard </dev/null >/dev/null 2>&1 & disown; }
   for _ in $(seq 450); do
-    running || fail "the machine ended: $(tail -n 5 "$VM/console.log")"
+    running || fail "the VM exited: $(tail -n 5 "$VM/console.log")"
     case $(inside 'ls /run/lab-*' 2>/dev/null || true) in
       *lab-ready*) tail -n 1 "$VM/console.log"; return 0 ;;
-      *lab-failed*) down; fail "the lab did not start in the machine: $(tail -n 15 "$VM/console.log")" ;;
+      *lab-failed*) down; fail "the lab did not start in the VM: $(tail -n 15 "$VM/console.log")" ;;
     esac
     sleep 2
   done
-  fail "not ready in a quarter of an hour; the console said: $(tail -n 15 "$VM/console.log")"
+  fail "the VM was not ready after 15 minutes; console output: $(tail -n 15 "$VM/console.log")"
 }
 
 down() {
-  # Its first process minds no lesser signal.
+  # Its init process ignores all other signals.
   if running; then kill -KILL "$(cut -d' ' -f1 "$VM/pid")" 2>/dev/null || true; fi
   ip link del "$TAP" 2>/dev/null || true
   rm -f "$VM/pid" "$VM/owner" "$VM/disk.cow"
 }
 
-# Waits for the owner's end, then powers off: so a killed test run leaves nothing.
+# Powers off the VM when its owner exits, so that a killed test run leaves nothing behind.
 guard() {
   local owner; owner=$(cat "$VM/owner")
   while alive "$owner"; do
     sleep 1
-    [ "$(cat "$VM/owner" 2>/dev/null)" = "$owner" ] || exit 0       # taken down meanwhile
+    [ "$(cat "$VM/owner" 2>/dev/null)" = "$owner" ] || exit 0       # already stopped
   done
   down
 }

@@ -1,17 +1,16 @@
-// The question before a change: what follows from it, the field where there is one, the docker command, the button.
+// The confirmation dialog for an action.
 import { type Locator, type Page, expect } from '@playwright/test'
 
 export class ActionDialog {
   readonly root: Locator
   readonly title: Locator
   readonly consequences: Locator
-  /** The docker command lines that would do the same. */
+  /** The equivalent Docker commands. */
   readonly commands: Locator
   readonly cancel: Locator
-  /** What was refused, and why. */
   readonly refusal: Locator
   readonly lookAgain: Locator
-  /** The name to type where there is no way back. */
+  /** The field for typing the name to confirm an irreversible action. */
   readonly typedName: Locator
 
   constructor(page: Page) {
@@ -33,7 +32,7 @@ export class ActionDialog {
     return this.root.getByRole('button', { name, exact: true })
   }
 
-  /** Presses the button with the verb and waits until the engine has accepted it. */
+  /** Clicks the confirm button and waits until the action has been accepted. */
   async confirm(name: string): Promise<void> {
     await this.verb(name).click()
     await expect(this.root).toBeHidden()

@@ -1,4 +1,4 @@
-// A cluster on the screen: its pages by the sidebar, the state of its link, its operations, its sentence of health.
+// Page objects for opening a cluster and navigating between its pages.
 import { type Locator, type Page, expect } from '@playwright/test'
 import type { Swarmdeck } from '../fixtures/swarmdeck.ts'
 import { Operations } from './operations.ts'
@@ -25,19 +25,19 @@ export class Cluster {
     this.id = id
   }
 
-  /** Opens one of its pages by address, as in `services/shop_api/logs`. */
+  /** Opens a route within the cluster, such as `services/shop_api/logs`. */
   async open(place = 'overview'): Promise<Screen> {
     return new Screen(await this.#swarmdeck.open(`/c/${this.id}/${place}`), this.id)
   }
 }
 
-/** What the window shows of the cluster. */
+/** The window while it shows a cluster. */
 export class Screen {
   readonly page: Page
   readonly #id: string
   /** The page's own content, without rail, header and sidebar. */
   readonly main: Locator
-  /** The page's title; on the overview the sentence of health. */
+  /** The page's title. On the overview, this is the health summary. */
   readonly title: Locator
   readonly operations: Operations
   readonly dialog: Locator
@@ -57,15 +57,15 @@ export class Screen {
     return new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
   }
 
-  /** Goes to one of the places in the sidebar. */
+  /** Clicks a link in the sidebar. */
   async go(place: Place): Promise<void> {
     await this.page.getByRole('navigation', { name: 'Places' }).getByRole('link', { name: place }).click()
   }
 
-  /** Goes to an address within the cluster without loading the program anew; ends when the page before it is gone. */
+  /** Navigates to a route within the cluster without reloading, and waits until the new page is rendered. */
   async goTo(place: string): Promise<void> {
     await this.page.evaluate((hash) => (location.hash = hash), `/c/${this.#id}/${place}`)
-    // Another page may lead on to a third; until the last one is drawn, the earlier one stays.
+    // A route may redirect. The old page stays visible until the final one is rendered.
     await this.page.waitForFunction(() => {
       const [asked = ''] = location.hash.slice(1).split('?')
       const drawn = document.querySelector<HTMLElement>('main[data-page]')?.dataset['page'] ?? asked
@@ -89,7 +89,7 @@ export class Screen {
     return this.main.getByRole('button', { name, exact: true })
   }
 
-  /** The value of a fact in the strip below a title, as in `Replicas`. */
+  /** A value in the summary row below the title, such as `Replicas`. */
   fact(label: string): Locator {
     return this.main
       .locator('div')

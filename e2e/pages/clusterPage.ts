@@ -1,5 +1,4 @@
-// The Cluster page: the lines that let machines join, the settings, autolock; and the pages of an engine without a swarm
-// to show.
+// The Cluster page, with its join commands and autolock setting.
 import { type Locator, expect } from '@playwright/test'
 import { ActionDialog } from './actionDialog.ts'
 import type { Screen } from './cluster.ts'
@@ -22,17 +21,17 @@ export class ClusterPage {
     return this.#screen.main.getByRole('switch', { name: 'Autolock' })
   }
 
-  /** Presses the switch where a mouse does: on its track. */
+  /** Clicks the switch's track, because the input itself is hidden. */
   async turnAutolock(): Promise<void> {
     await this.#screen.region('Autolock').locator('label').click()
   }
 
-  /** The key in the dialog that shows it. */
+  /** The unlock key in the open dialog. */
   get key(): Locator {
     return this.#screen.dialog.getByText(/^SWMKEY-1-/)
   }
 
-  /** What the last copy put on the clipboard, pasted where it leaves no trace. */
+  /** Reads the clipboard by pasting into the command palette, which has no side effects. */
   async clipboard(): Promise<string> {
     const { page } = this.#screen
     await page.keyboard.press('Control+k')

@@ -1,4 +1,4 @@
-// The dialog that adds or changes a connection by its address: filled in as a reader would, tested, saved.
+// The dialog for adding or editing a connection.
 import { type Locator, expect } from '@playwright/test'
 
 const logins = {
@@ -66,7 +66,7 @@ export class AddressDialog {
     await this.field('Client key file (optional)').fill(key)
   }
 
-  /** Tries it without saving. */
+  /** Tests the connection without saving it. */
   async test(): Promise<void> {
     await this.root.getByRole('button', { name: 'Test' }).click()
   }
@@ -80,7 +80,6 @@ export class AddressDialog {
     await expect(this.root).toBeHidden()
   }
 
-  /** What a successful test says. */
   get found(): Locator {
     return this.root.locator('[role=status][data-status=ok]')
   }

@@ -1,4 +1,4 @@
-// First contact with a machine: its fingerprint, compared by paste or by eye, and only then trusted.
+// The dialog for verifying the host key of an unknown server.
 import { type Locator, type Page, expect } from '@playwright/test'
 
 export class FirstContact {
@@ -8,7 +8,7 @@ export class FirstContact {
     this.root = page.getByRole('dialog', { name: /^First contact with/ })
   }
 
-  /** What the machine showed, as in `SHA256:…`. */
+  /** The server's fingerprint, such as `SHA256:…`. */
   async fingerprint(): Promise<string> {
     const shown = await this.root.getByRole('img', { name: /^Fingerprint/ }).getAttribute('aria-label')
     return shown?.replace('Fingerprint ', '') ?? ''
@@ -30,7 +30,7 @@ export class FirstContact {
     return this.root.getByRole('button', { name: 'Trust this key' })
   }
 
-  /** Remembers it in the user's own known_hosts instead of the app's. */
+  /** Saves the key in the user's known_hosts instead of Swarmdeck's. */
   async rememberForUser(): Promise<void> {
     await this.root.getByText('~/.ssh/known_hosts', { exact: true }).click()
   }

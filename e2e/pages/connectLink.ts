@@ -1,4 +1,4 @@
-// How the link to the cluster at hand stands: the header's word, the banner over an old picture, the notice without one.
+// The connection status of the current cluster: the header, the stale data banner and the error notice.
 import { type Locator, type Page, expect } from '@playwright/test'
 import type { ErrorCode } from '../../src/shared/errors.ts'
 
@@ -13,17 +13,17 @@ export class Link {
     return this.page.getByRole('banner').first()
   }
 
-  /** The word in the header, as in `Connected 3 ms`. */
+  /** The status in the header, such as `Connected 3 ms`. */
   get word(): Locator {
     return this.header.getByRole('status')
   }
 
-  /** Why the cluster cannot be shown. */
+  /** The error that appears if the cluster cannot be shown. */
   get notice(): Locator {
     return this.page.getByRole('main').getByRole('alert')
   }
 
-  /** The line above a picture that is old. */
+  /** The banner above stale data. */
   get banner(): Locator {
     return this.page
       .getByRole('main')
@@ -31,7 +31,7 @@ export class Link {
       .filter({ hasText: /as of|What you see is old/ })
   }
 
-  /** Connected, and the cluster read. */
+  /** Waits until the cluster is connected and its state has loaded. */
   async isUp(): Promise<void> {
     await expect(this.word).toContainText('Connected', { timeout: 60_000 })
     await expect(this.page.getByRole('region', { name: 'Nodes and their tasks' })).toBeVisible()
@@ -41,7 +41,6 @@ export class Link {
     await expect(this.notice).toHaveAttribute('data-code', code)
   }
 
-  /** Answers what a link waits for: the passphrase or password. */
   async enterSecret(which: 'passphrase' | 'password', secret: string): Promise<void> {
     await this.notice.getByRole('button', { name: `Enter the ${which}…` }).click()
     const dialog = this.page.getByRole('dialog', { name: new RegExp(`^${which} for`, 'i') })

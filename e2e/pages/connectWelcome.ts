@@ -1,4 +1,4 @@
-// The welcome page: a card for each saved connection, the places found on this machine, the ways to add one.
+// The welcome page, which lists saved connections and the hosts discovered on this computer.
 import { type Locator, type Page, expect } from '@playwright/test'
 import { Screen } from './cluster.ts'
 import { AddressDialog } from './connectAddressDialog.ts'
@@ -34,7 +34,7 @@ export class Welcome {
       .filter({ has: this.page.getByRole('button', { name: `Actions for ${name}`, exact: true }) })
   }
 
-  /** Chooses from the menu of a card, as in `Edit…`. */
+  /** Selects an item, such as `Edit…`, from a card's menu. */
   async choose(name: string, item: string): Promise<void> {
     await this.card(name)
       .getByRole('button', { name: `Actions for ${name}` })
@@ -52,7 +52,7 @@ export class Welcome {
     return new AddressDialog(this.page.getByRole('dialog', { name: `Edit ${name}` }))
   }
 
-  /** A place found on this machine. */
+  /** A host that was discovered on this computer. */
   found(name: string): Locator {
     return this.page
       .getByRole('region', { name: 'Add a cluster' })

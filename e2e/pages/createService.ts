@@ -1,4 +1,4 @@
-// The form for a new service, section by section.
+// The form for creating a service.
 import type { Locator, Page } from '@playwright/test'
 
 export class CreateService {
@@ -23,27 +23,27 @@ export class CreateService {
     return this.form.getByRole('region', { name, exact: true })
   }
 
-  /** Fills a field by its label within a section or one line of it. */
+  /** Fills in fields by label, within a section or row. */
   async fill(within: Locator, values: Readonly<Record<string, string>>): Promise<void> {
     for (const [label, value] of Object.entries(values)) {
       await within.getByRole('textbox', { name: label, exact: true }).fill(value)
     }
   }
 
-  /** Chooses from a closed list. */
+  /** Selects an option from a dropdown. */
   async choose(within: Locator, label: string, value: string): Promise<void> {
     await within.getByLabel(label, { exact: true }).first().click()
     await this.#page.getByRole('option', { name: value, exact: true }).click()
   }
 
-  /** Adds a line to a list, as in `port`, `mount`; the line. */
+  /** Adds a row, such as a `port` or `mount`, and returns it. */
   async add(section: string, noun: string): Promise<Locator> {
     const region = this.section(section)
     await region.getByRole('button', { name: `Add ${noun}` }).click()
     return region.getByRole('group', { name: new RegExp(`^${noun} \\d+$`, 'i') }).last()
   }
 
-  /** Adds a pair of key and value, as in `variable`. */
+  /** Adds a key-value pair, such as a `variable`. */
   async addPair(section: string, noun: string, key: string, value: string): Promise<void> {
     const list = this.section(section).getByRole('group', { name: `${noun}s`, exact: true })
     await list.getByRole('button', { name: `Add ${noun}` }).click()
@@ -54,12 +54,12 @@ export class CreateService {
       .fill(value)
   }
 
-  /** Turns on the switch in a section's head, whose fields then appear. */
+  /** Turns on the switch in a section's header, which reveals its fields. */
   async set(section: string): Promise<void> {
     await this.section(section).getByRole('switch').press('Space')
   }
 
-  /** The docker command that does the same. */
+  /** The equivalent Docker command. */
   async command(): Promise<string> {
     return (
       await this.form.getByRole('group', { name: 'Docker command' }).getByRole('code').innerText()

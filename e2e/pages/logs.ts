@@ -1,4 +1,4 @@
-// The log of a service or a task.
+// The log viewer of a service or task.
 import { readFileSync } from 'node:fs'
 import type { Locator, Page } from '@playwright/test'
 
@@ -11,7 +11,7 @@ export interface DownloadedLine {
 
 export class Logs {
   readonly pane: Locator
-  /** The lines that are drawn: those in sight and some around them. */
+  /** Contains only the rendered lines: the visible ones and a few around them. */
   readonly lines: Locator
   readonly search: Locator
   readonly hits: Locator
@@ -19,9 +19,9 @@ export class Logs {
   readonly onlyHits: Locator
   readonly pause: Locator
   readonly follow: Locator
-  /** `120 new lines`: leads back to the end. */
+  /** The button that scrolls to the end, such as `120 new lines`. */
   readonly waiting: Locator
-  /** What the search found, marked in the lines. */
+  /** The highlighted search matches. */
   readonly marks: Locator
   readonly since: Locator
   readonly tail: Locator
@@ -48,13 +48,12 @@ export class Logs {
     return this.lines.getByText(text, { exact: true })
   }
 
-  /** Chooses one of the usual ranges, as in `Everything`. */
+  /** Selects a preset range. `current` is the label of the selected one. */
   async range(now: string, next: string): Promise<void> {
     await this.pane.getByRole('button', { name: now }).click()
     await this.#page.getByRole('dialog').getByRole('button', { name: next }).click()
   }
 
-  /** Asks for a range of one's own. */
   async custom(now: string, asked: { readonly since?: string; readonly tail?: string }): Promise<void> {
     await this.pane.getByRole('button', { name: now }).click()
     await this.since.fill(asked.since ?? '')
@@ -62,7 +61,7 @@ export class Logs {
     await this.#page.getByRole('dialog').getByRole('button', { name: 'Read' }).click()
   }
 
-  /** Downloads what is shown and reads it. */
+  /** Downloads and parses the current lines. */
   async download(): Promise<readonly DownloadedLine[]> {
     const [download] = await Promise.all([
       this.#page.waitForEvent('download'),

@@ -1,4 +1,4 @@
-// The tray at the bottom: what runs and what just ended; opened, the list of all with log and undo.
+// The operations tray. It shows running and recent operations, and expands to a full list with logs and undo.
 import { type Locator, type Page, expect } from '@playwright/test'
 
 export class Operations {
@@ -8,7 +8,7 @@ export class Operations {
     this.#tray = page.getByRole('region', { name: 'Operations', exact: true })
   }
 
-  /** An operation in the strip, as in `Scaling web to 4`; its word stands behind the title once it ended. */
+  /** An operation in the collapsed tray, such as `Scaling web to 4`. */
   item(title: string): Locator {
     return this.#tray.getByRole('status').getByRole('listitem').filter({ hasText: title })
   }
@@ -26,7 +26,7 @@ export class Operations {
     await this.#tray.getByRole('button', { name: 'Fold the operations' }).click()
   }
 
-  /** An operation in the opened list. */
+  /** An operation in the expanded list. */
   entry(title: string): Locator {
     return this.#tray.getByRole('list').first().getByRole('listitem').filter({ hasText: title })
   }

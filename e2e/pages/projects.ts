@@ -1,4 +1,4 @@
-// The panel of Compose projects, on the page of an engine that is in no swarm.
+// The Compose projects panel of a Docker host that is not in a swarm.
 import type { Locator, Page } from '@playwright/test'
 
 export class Projects {
@@ -12,7 +12,6 @@ export class Projects {
     this.output = this.panel.getByLabel('Output')
   }
 
-  /** The table of a project's containers. */
   containers(project: string): Locator {
     return this.panel.getByRole('table', { name: `Containers of ${project}` })
   }

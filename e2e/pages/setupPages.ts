@@ -1,7 +1,7 @@
-// Setting up a swarm, as its user does it: the page of the machines, and the one that checks and sets them up.
+// The two pages of the setup wizard: entering the servers, then checking and setting them up.
 import { expect, type Locator, type Page } from '@playwright/test'
 
-/** What a look at a machine may take while the machine under test is busy. */
+/** Checking a server is slow when this computer is busy. */
 const patience = { timeout: 60_000 }
 
 export class SetupPages {
@@ -11,42 +11,41 @@ export class SetupPages {
     this.page = page
   }
 
-  /** From the Welcome page to the machines. */
+  /** Opens the wizard from the welcome page. */
   async begin(): Promise<void> {
     await this.page.getByRole('button', { name: 'Set up a swarm' }).click({ timeout: 30_000 })
   }
 
-  /** Names the machines, one a line, and has them checked. */
+  /** Enters one server per line and starts the checks. */
   async check(...lines: readonly string[]): Promise<void> {
     await this.page.getByRole('textbox', { name: /addresses$/i }).fill(lines.join('\n'))
     await this.page.getByRole('button', { name: /^Check \d+ machines?$/ }).click()
   }
 
-  /** The sentence on top. */
   get headline(): Locator {
     return this.page.getByRole('heading', { level: 1 })
   }
 
-  /** One machine's block, by its name; by its address until it was read. */
+  /** A server's card, by hostname. Until the hostname is known, use its address. */
   machine(name: string): Locator {
     return this.page.getByRole('listitem', { name, exact: true })
   }
 
-  /** Says that the keys of so many machines, met for the first time, were compared. */
+  /** Confirms the host keys of this many unknown servers. */
   async compareKeys(machines: number): Promise<void> {
     const first = machines === 1 ? /^First connection to / : `First connection to ${machines} machines`
     await expect(this.page.getByText(first)).toBeVisible(patience)
     await this.page.getByRole('checkbox', { name: /^I compared / }).click()
   }
 
-  /** The image that tests the network, with the keyboard alone. */
+  /** Sets the image for the network test. Uses only the keyboard, because some specs count clicks. */
   async testWith(image: string): Promise<void> {
     await this.page.getByRole('button', { name: /^Advanced/ }).press('Enter')
     await this.page.getByLabel('Image for the test').fill(image)
     await this.page.getByRole('button', { name: /^Advanced/ }).press('Enter')
   }
 
-  /** Presses the button once all is ready. */
+  /** Starts the setup once its button is enabled. */
   async run(): Promise<void> {
     await this.page
       .getByRole('button', { name: /^(Set up|Add) \d+ machines?$/, disabled: false })
@@ -60,7 +59,6 @@ export class SetupPages {
     })
   }
 
-  /** A step of the run at its machine. */
   step(machine: string, title: string | RegExp): Locator {
     return this.page
       .getByRole('list', { name: `Steps of ${machine}`, exact: true })

@@ -1,18 +1,18 @@
-// The pages of a stack: where a new one begins, its files, the plan, the deploy, what was deployed before.
+// The pages of a stack: the editor, the plan, the deploy progress and the revision history.
 import { type Locator, expect } from '@playwright/test'
 import type { Screen } from './cluster.ts'
 
 export class StackScreen {
   readonly #screen: Screen
   readonly name: Locator
-  /** The text of the file that is open. */
+  /** The editor with the open file. */
   readonly code: Locator
   readonly files: Locator
   readonly problems: Locator
-  /** What deploying does, in one sentence. */
+  /** The one-sentence summary of the plan. */
   readonly sentence: Locator
   readonly prune: Locator
-  /** How a deploy stands; its state is the attribute `data-state`. */
+  /** The deploy status. Its `data-state` attribute holds the operation's state. */
   readonly outcome: Locator
   readonly revisions: Locator
 
@@ -29,19 +29,19 @@ export class StackScreen {
     this.revisions = main.getByRole('table', { name: /^Revisions of / })
   }
 
-  /** Puts a text in the place of the whole file, as pasting does. */
+  /** Replaces the whole file, as if by pasting. */
   async write(text: string): Promise<void> {
     await this.code.click()
     await this.#screen.page.keyboard.press('ControlOrMeta+a')
     await this.#screen.page.keyboard.insertText(text)
   }
 
-  /** Waits until the files were checked and nothing is an error. */
+  /** Waits until validation finishes without errors. */
   async isRight(): Promise<void> {
     await expect(this.problems.locator('[data-current]')).not.toContainText('error')
   }
 
-  /** The line that the cursor is in. */
+  /** The number of the line with the cursor. */
   get line(): Locator {
     return this.#screen.main.locator('.cm-activeLineGutter').filter({ hasText: /\d/ })
   }
@@ -51,14 +51,14 @@ export class StackScreen {
     await expect(this.sentence).toBeVisible()
   }
 
-  /** An item of the plan, as in `web`. */
+  /** A plan item, such as `web`. */
   item(name: string): Locator {
     return this.#screen.main
       .getByRole('navigation', { name: 'Items of the plan' })
       .getByRole('button', { name: new RegExp(`\\b${name}\\b`) })
   }
 
-  /** A field of the item that is shown. */
+  /** A field of the selected plan item. */
   field(item: string, name: string): Locator {
     return this.#screen.region(item).getByRole('row').filter({ hasText: name })
   }

@@ -1,4 +1,4 @@
-// The page of an engine whose swarm cannot be shown: in none, a worker, locked.
+// The page shown if the host is not in a swarm, is a worker, or is locked.
 import type { Locator, Page } from '@playwright/test'
 
 export class SwarmProblem {

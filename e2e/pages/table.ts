@@ -1,13 +1,13 @@
-// One of the app's tables, by the name it has for screen readers.
+// A data table, found by its accessible name.
 import type { Locator, Page } from '@playwright/test'
 
 export class Table {
   readonly grid: Locator
-  /** The rows that are drawn, without the head. */
+  /** The rendered rows, without the header. */
   readonly rows: Locator
-  /** The filter above a table that is the page. */
+  /** The filter field of a full-page table. */
   readonly filter: Locator
-  /** What can be done with the ticked rows; there only while some are. */
+  /** The bulk actions bar, which is visible only while rows are selected. */
   readonly bulk: Locator
   readonly #page: Page
 
@@ -19,7 +19,6 @@ export class Table {
     this.bulk = page.getByRole('region', { name: 'Selected rows' })
   }
 
-  /** The row that holds this name. */
   row(name: string): Locator {
     return this.rows.filter({ has: this.#page.getByText(name, { exact: true }) })
   }
@@ -28,19 +27,19 @@ export class Table {
     return this.grid.getByRole('checkbox', { name: `Select ${name}`, exact: true })
   }
 
-  /** The head of a column; it sorts. */
+  /** A column's sort button. */
   head(label: string): Locator {
     return this.grid.getByRole('button', { name: label, exact: true })
   }
 
-  /** A value of a joined facet, whatever its count, as in `Running` of `Status`. */
+  /** A button in a filter group, such as `Running` in `Status`. Ignores the count in its label. */
   facet(label: string, value: string): Locator {
     return this.#page
       .getByRole('group', { name: label, exact: true })
       .getByRole('button', { name: new RegExp(`^${value}\\b`) })
   }
 
-  /** Sets a facet that is a menu. */
+  /** Selects a value in a filter menu. */
   async choose(label: string, value: string): Promise<void> {
     await this.#page
       .getByRole('toolbar', { name: 'Table' })
@@ -50,7 +49,6 @@ export class Table {
     await this.#page.keyboard.press('Escape')
   }
 
-  /** One of the buttons for the ticked rows. */
   bulkAction(name: string): Locator {
     return this.bulk.getByRole('button', { name, exact: true })
   }

@@ -1,4 +1,4 @@
-// The built browser host as a process: its one line, its plain errors, its end, and its own answers over HTTP.
+// Runs the built browser host as a process, to test its startup, errors, HTTP responses and shutdown.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ afterAll(() => {
 beforeAll(async () => {
   await ensureBuilt()
 }, 120_000)
-// Each test starts whole processes, on machines that may be busy.
+// Each test starts real processes, which is slow on a busy computer.
 vi.setConfig({ testTimeout: 30_000 })
 
 function start(...args: string[]) {
@@ -42,7 +42,7 @@ function start(...args: string[]) {
 const line = /^Swarmdeck is ready at (http:\/\/127\.0\.0\.1:\d+\/)#token=([\w.~-]+)\n$/
 
 describe('the browser host', () => {
-  it('says one line when ready, answers those with its token, and ends within 2 s of SIGTERM', async () => {
+  it('prints one line when ready, requires its token, and exits within 2 s of SIGTERM', async () => {
     const host = start('--port', '0')
     const [, address, token] = line.exec(await host.ready()) ?? []
     expect([address, host.said]).toEqual([expect.any(String), { out: expect.stringMatching(line), err: '' }])
@@ -61,7 +61,7 @@ describe('the browser host', () => {
     expect(host.said.out).toMatch(line)
   })
 
-  it('writes into its data folder only, and no token into its log', async () => {
+  it('writes only to its data folder, and does not log the token', async () => {
     const host = start('--port', '0', '--token', 'a-token-that-nobody-guesses')
     await host.ready()
     host.child.kill('SIGTERM')
@@ -70,7 +70,7 @@ describe('the browser host', () => {
     expect(readdirSync(host.dataDir).every((name) => name.startsWith('swarmdeck.'))).toBe(true)
   })
 
-  it('keeps what is saved over a restart on the same folder', async () => {
+  it('keeps saved connections after a restart', async () => {
     const host = start('--port', '0', '--token', 'T')
     const [, address] = line.exec(await host.ready()) ?? []
     const headers = { authorization: 'Bearer T' }
@@ -88,13 +88,13 @@ describe('the browser host', () => {
     expect(await nodes.json()).toMatchObject({ success: false, code: expect.stringMatching(/^docker\./) })
   })
 
-  it('warns where it listens for more than this machine', async () => {
+  it('warns if it listens on a non-loopback address', async () => {
     const host = start('--port', '0', '--listen', '0.0.0.0')
     await host.ready()
     expect(host.said.err).toMatch(/listening on 0\.0\.0\.0: whoever reaches this port/)
   })
 
-  it('says in one sentence why it cannot start', async () => {
+  it('prints a short error if it cannot start', async () => {
     const first = start('--port', '0')
     const [, address] = line.exec(await first.ready()) ?? []
     const taken = start('--port', new URL(address ?? '').port)

@@ -1,4 +1,4 @@
-// The npm package: packed, installed into an empty folder, and its command used.
+// Packs the npm package, installs it in an empty folder and runs its command.
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -42,7 +42,7 @@ it('installs without any other package, and serves the demo swarm', async () => 
   try {
     const line = await new Promise<string>((settle) => {
       child.stdout.once('data', (chunk: Buffer) => settle(chunk.toString()))
-      child.once('exit', (code) => settle(`ended with ${code}`))
+      child.once('exit', (code) => settle(`exited with ${code}`))
     })
     const address = /http:\S+(?=#)/.exec(line)?.[0] ?? line
     const answer = await fetch(`${address}api/swarm/nodes`, { headers: { authorization: 'Bearer T' } })

@@ -1,5 +1,5 @@
-// axe finds nothing in any page or dialog: in a usual window in light, in the smallest one in dark. What it finds hangs on
-// the colours or on the room, hardly on both.
+// Runs axe on every page and dialog: in a typical window in light mode, and in the smallest window in dark mode.
+// Two runs are enough, because a violation depends on the colors or on the size, but rarely on both.
 import { AxeBuilder } from '@axe-core/playwright'
 import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
@@ -11,13 +11,13 @@ const windows = [
   { width: 1024, height: 700, colorScheme: 'dark' },
 ] as const
 
-/** What axe finds, one line a finding, as short as a reader can work with. */
+/** Returns one short line for each axe violation. */
 async function findings(page: Page, where: string): Promise<string[]> {
-  // Colours are judged once they have arrived: while a dialog fades in, everything is pale.
+  // Wait for animations, because a dialog that is fading in fails the contrast check.
   await page.evaluate(() =>
     Promise.all(document.getAnimations().map((each) => each.finished.catch(() => null))),
   )
-  // `legacy`: within the page alone, which has no frames; else a second page is opened for every look.
+  // Without legacy mode, axe opens a second page for every scan. That is needed only for frames.
   const { violations } = await new AxeBuilder({ page }).setLegacyMode(true).analyze()
   return violations.flatMap(({ id, help, nodes }) =>
     nodes.map((node) => `${where}: ${id}: ${help}: ${node.target.join(' ')}: ${node.html.slice(0, 160)}`),
@@ -25,8 +25,10 @@ async function findings(page: Page, where: string): Promise<string[]> {
 }
 
 for (const { colorScheme, ...size } of windows) {
-  test(`at ${size.width}x${size.height} in ${colorScheme}`, async ({ swarmdeck }) => {
-    // Some fifty looks of two seconds each, on a machine that does other things too.
+  test(`has no accessibility violations at ${size.width}x${size.height} in ${colorScheme} mode`, async ({
+    swarmdeck,
+  }) => {
+    // About fifty scans of two seconds each, and much longer on a busy computer.
     test.setTimeout(900_000)
     const page = await swarmdeck.open()
     await page.setViewportSize(size)
@@ -112,7 +114,7 @@ for (const { colorScheme, ...size } of windows) {
     await look('node machine')
     await screen.button('Reach it another way…').click()
     await expect(screen.dialog.getByRole('button', { name: 'Test and save way' })).toBeVisible()
-    await look('another way')
+    await look('custom node connection')
     await page.keyboard.press('Escape')
     await expect(screen.dialog).toBeHidden()
     for (const verb of ['Promote', 'Remove…']) {
@@ -120,7 +122,7 @@ for (const { colorScheme, ...size } of windows) {
       const worker = nodes.rows.filter({ hasText: 'Worker' }).first()
       await worker.getByRole('button', { name: /^Actions on / }).click()
       await page.getByRole('menuitem', { name: verb }).click()
-      // The demo has no links to its nodes: a removal is refused there, with the way past it.
+      // The demo has no node connections, so the removal dialog shows an error and offers to force it.
       await expect(
         screen.dialog.getByRole('listitem').or(screen.dialog.getByRole('alert')).first(),
       ).toBeVisible()
@@ -158,7 +160,7 @@ for (const { colorScheme, ...size } of windows) {
     const services = screen.table('Services')
     await services.head('Updated').click()
     await services.rows.first().getByRole('checkbox').click()
-    await look('services, one ticked')
+    await look('services, one selected')
     await services.rows.first().getByRole('link').first().click()
     await expect(screen.button('Scale')).toBeVisible()
     await look('service')
@@ -201,7 +203,7 @@ for (const { colorScheme, ...size } of windows) {
       await form.getByRole('button', { name: `Add ${noun}`, exact: true }).click()
     }
     await form.getByRole('button', { name: 'Create service' }).click()
-    await look('new service, refused')
+    await look('new service, invalid')
     await screen.goTo('services/shop_web/edit')
     const settings = page.getByRole('form', { name: 'Settings of shop_web' })
     await settings.getByRole('textbox', { name: 'Memory limit' }).fill('1 GiB')

@@ -1,7 +1,7 @@
-// Watch: what a rule finds rings the bell until it is muted.
+// Alert rules, the alert count in the header, and muting.
 import { expect, test } from '../fixtures/cluster.ts'
 
-test('a rule rings the bell, and muting silences it', { tag: '@core' }, async ({ cluster }) => {
+test('a rule raises an alert, and muting clears the count', { tag: '@core' }, async ({ cluster }) => {
   const screen = await cluster.open('alerts')
   const { page } = screen
   await screen.button('New rule').click()

@@ -1,4 +1,4 @@
-// The window shows the always-on host: chosen in the settings, given a cluster, used, lost and found again.
+// The always-on host: connecting to it, moving a cluster to it, and reconnecting after an outage.
 import { join } from 'node:path'
 import { killService, removeService, startService } from '../../src/testing/lab/labService.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
@@ -10,7 +10,7 @@ const start = startService(join(import.meta.dirname, '../../out/main/headless.js
 
 test.afterEach(async ({ lab }) => void (await lab.exec('node2', 'sh', '-c', removeService)))
 
-test('the window works on the always-on host', { tag: '@lab' }, async ({ lab, swarmdeck }) => {
+test('the window can switch to the always-on host', { tag: '@lab' }, async ({ lab, swarmdeck }) => {
   test.slow()
   await lab.exec('node2', 'sh', '-c', start)
   await swarmdeck.save({ name: 'lab', endpoint: lab.ssh() })
@@ -47,7 +47,7 @@ test('the window works on the always-on host', { tag: '@lab' }, async ({ lab, sw
   await lab.exec('node2', 'sh', '-c', start)
   await expect(rule).toBeVisible()
 
-  // Back where it was left; the rule is the host's alone.
+  // Switching back restores the last local page. The rule exists only on the host.
   await bar.getByRole('button', { name: 'Switch to this computer' }).click()
   await expect(page.getByRole('heading', { name: 'Always-on host' })).toBeVisible()
   await page.getByRole('navigation', { name: 'Clusters' }).getByRole('link', { name: /^lab/ }).click()

@@ -1,8 +1,8 @@
-// Apps through the screen, on the demo swarm: a new commit is told of, and an earlier version gets a share of the requests.
+// Apps on the demo swarm: new commits and canary releases.
 import { expect, test } from '../fixtures/cluster.ts'
 
 test(
-  'an earlier version starts beside the live one and gets requests',
+  'an earlier version starts as a canary and receives traffic',
   { tag: '@core' },
   async ({ demo: screen }) => {
     const { page } = screen

@@ -1,4 +1,4 @@
-// Rules: an action's dialog makes one, the page runs it and keeps what came of it.
+// Creating, running, editing and disabling an automation rule.
 import { expect, test } from '../fixtures/cluster.ts'
 
 test('a service is restarted by a rule', { tag: '@core' }, async ({ cluster, docker }) => {

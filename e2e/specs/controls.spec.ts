@@ -1,5 +1,5 @@
-// Every control that is seen is what the mouse hits at its centre: no cell, panel or sticky head lies over it. On the demo
-// swarm, on every page and tab, in the smallest window, where room is scarcest.
+// Checks that no cell, panel or sticky header covers the center of a visible control. Visits every page and tab of
+// the demo swarm in the smallest window, in which overlaps are most likely.
 import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { Welcome } from '../pages/connectWelcome.ts'
@@ -39,7 +39,7 @@ const places = [
   'cluster/recovery',
 ]
 
-/** What lies over the centre of a control, a line each. */
+/** Runs in the page. Returns one line for each covered control. */
 function covered(): string[] {
   const controls = 'a[href], button, input, select, textarea, summary, [role=button], [role=tab]'
   const nameOf = (element: Element): string =>
@@ -47,19 +47,19 @@ function covered(): string[] {
   return [...document.querySelectorAll(controls)].flatMap((control) => {
     const isSeen = control.checkVisibility({ opacityProperty: true, visibilityProperty: true })
     if (!isSeen || control.closest('[inert], [aria-hidden=true]') !== null) return []
-    // What a cell cuts off comes into sight with the focus.
+    // Focusing a link reveals it if its cell clips it.
     if (control instanceof HTMLAnchorElement && control.closest('td') !== null) control.focus()
     control.scrollIntoView({ block: 'center', inline: 'center' })
     const box = [...control.getClientRects()].find(({ width, height }) => width > 3 && height > 3)
-    // Above the window: the link for the keyboard that comes down when it has the focus.
+    // The skip link is above the viewport until it has focus.
     if (box === undefined || box.bottom < 0) return []
     const hit = document.elementFromPoint(box.left + box.width / 2, box.top + box.height / 2)
     if (hit !== null && (control.contains(hit) || hit.closest('label')?.contains(control) === true)) return []
-    return [`${nameOf(control)} lies under ${hit === null ? 'the edge' : `${hit.tagName} ${nameOf(hit)}`}`]
+    return [`${nameOf(control)} is covered by ${hit === null ? 'the edge' : `${hit.tagName} ${nameOf(hit)}`}`]
   })
 }
 
-test('every control is what the mouse hits', async ({ swarmdeck }) => {
+test('no control is covered by another element', async ({ swarmdeck }) => {
   test.setTimeout(300_000)
   const page = await swarmdeck.open()
   await page.setViewportSize({ width: 1024, height: 700 })
@@ -75,7 +75,7 @@ test('every control is what the mouse hits', async ({ swarmdeck }) => {
     await look(place)
     const tabs = await screen.main.getByRole('tab').allInnerTexts()
     for (const tab of tabs.slice(1)) {
-      // The files of a stack are a page of their own, which may still be opening.
+      // A stack's files tab opens a separate page, which may still be loading.
       await expect(async () => {
         if (!(await screen.tab(tab).isVisible())) await screen.goTo(place)
         await screen.tab(tab).click({ timeout: 5_000 })
@@ -86,7 +86,6 @@ test('every control is what the mouse hits', async ({ swarmdeck }) => {
   expect(found.join('\n')).toBe('')
 })
 
-/** Nothing on the page is still being read. */
 async function isRead(page: Page): Promise<void> {
   await expect(
     page.getByRole('main').getByRole('status', { name: /^(Reading|Loading|Computing)/ }),

@@ -1,8 +1,8 @@
-// A database beside an app, on the demo swarm: added, and led from a change of image to raising its version.
+// Adding a database to an app and upgrading it, on the demo swarm.
 import { expect, test } from '../fixtures/cluster.ts'
 
 test(
-  'a database is added to an app, and a new major version is no plain update',
+  'adds a database to an app, and offers an upgrade for a new major version',
   { tag: '@core' },
   async ({ demo: screen }) => {
     const { page } = screen

@@ -1,11 +1,11 @@
-// What administrators do every day, by clicks alone, from the overview: a task that takes more of them than now is a step back.
+// Counts the clicks for everyday tasks, starting at the overview. Any increase is a regression.
 import type { Locator, Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { Operations } from '../pages/operations.ts'
 
 test.use({ hostArgs: ['--demo'] })
 
-/** Typing is none, nor is Enter after it. */
+/** Counts clicks. Typing and pressing Enter do not count. */
 class Mouse {
   clicks = 0
 
@@ -15,7 +15,7 @@ class Mouse {
   }
 }
 
-test('everyday tasks take no more clicks than they need', { tag: '@core' }, async ({ swarmdeck }) => {
+test('everyday tasks stay within their click limits', { tag: '@core' }, async ({ swarmdeck }) => {
   test.slow()
   const page = await swarmdeck.open()
   const main = page.getByRole('main')
@@ -79,7 +79,7 @@ test('everyday tasks take no more clicks than they need', { tag: '@core' }, asyn
   await task('find the fullest node', 2, async (mouse) => {
     await mouse.click(place('Nodes'))
     await mouse.click(button('Disk used'))
-    // The disks of the demo fill over the week.
+    // The demo's disk usage grows during the week, so compare the values with each other.
     await expect(async () => {
       const cells = await main.locator('td[data-column=diskShare]').allInnerTexts()
       const [first = NaN, ...others] = cells.map((text) => parseInt(text))

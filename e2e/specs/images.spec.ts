@@ -1,8 +1,8 @@
-// Images through the screen, on the demo swarm, whose nodes all answer.
+// The Images page, on the demo swarm, whose nodes are all reachable.
 import { expect, test } from '../fixtures/cluster.ts'
 
 test(
-  'space is freed of old versions, but not of the one to go back to',
+  'freeing space removes old images but keeps the rollback image',
   { tag: '@core' },
   async ({ demo: screen }) => {
     await screen.goTo('images')

@@ -80,7 +80,7 @@ test(
       await expect(new Logs(page).lines).toContainText('response:200')
     })
 
-    await test.step('reconnect after a restart, without questions', async () => {
+    await test.step('reconnect after a restart, without prompts', async () => {
       await desktop.stop()
       const again = await show()
       await again.welcome.openCluster('prod')

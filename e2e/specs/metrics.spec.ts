@@ -1,8 +1,8 @@
-// Measured figures: live in the tables, over time in charts under one cross-hair.
+// Metrics: live values in tables, and history in charts that share a crosshair.
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { Screen } from '../pages/cluster.ts'
 
-test('a node’s figures are read in its row and over time in its charts', async ({ swarmdeck }) => {
+test('shows a node’s metrics in its table row and in charts', async ({ swarmdeck }) => {
   const endpoint = { kind: 'demo', nodes: 3, services: 12 } as const
   const id = await swarmdeck.save({ name: 'measured', endpoint })
   const screen = new Screen(await swarmdeck.open(`/c/${id}/nodes`), id)
@@ -11,7 +11,7 @@ test('a node’s figures are read in its row and over time in its charts', async
   const nodes = screen.table('Nodes')
   for (const column of ['cpuShare', 'memoryShare', 'diskShare'])
     await expect(nodes.row('demo-node2').locator(`[data-column=${column}]`)).toContainText(/\d ?%/)
-  // No order of its own while the pointer is in the table: the one that was asked for last stays.
+  // Rows are not re-sorted while the pointer is over the table, even if their values change.
   await nodes.head('CPU').click()
   const order = await nodes.rows.allInnerTexts()
   const names = (texts: readonly string[]) => texts.map((text) => /demo-node\d/.exec(text)?.[0])
@@ -26,7 +26,7 @@ test('a node’s figures are read in its row and over time in its charts', async
   await expect(cpu).toHaveAttribute('aria-valuetext', /\d ?%$/)
   await expect(cpu.locator('canvas')).toBeVisible()
 
-  // The cross-hair of one chart is that of all.
+  // All charts share the crosshair position.
   await cpu.focus()
   await screen.page.keyboard.press('Home')
   const timeOf = async (chart: typeof cpu) => (await chart.getAttribute('aria-valuetext'))?.split(': ')[0]

@@ -1,10 +1,9 @@
-// See: the overview says whether the swarm is well and why not, and what the docker command line changes is on the screen
-// soon after, on whichever page one is.
+// The overview explains the swarm's health, and all pages update after changes made with the Docker CLI.
 import { expect, test } from '../fixtures/cluster.ts'
 
 const image = (name: string) => `registry.lab:5000/${name}`
 
-test('says what is missing and why, with the way to it', { tag: '@core' }, async ({ cluster, docker }) => {
+test('explains why a service is down, and links to it', { tag: '@core' }, async ({ cluster, docker }) => {
   await docker.run('web', image('web:1.0'))
   await docker.run('stuck', image('web:1.0'), '--constraint', 'node.labels.disk==ssd')
   const screen = await cluster.open()

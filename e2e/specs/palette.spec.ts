@@ -1,10 +1,10 @@
-// The command palette presses buttons of pages by their names: each must be there.
+// The command palette clicks page buttons by name, so each of those buttons must exist.
 import { pageButtons } from '../../src/renderer/features/palette/pageButtons.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 
 test.use({ hostArgs: ['--demo'] })
 
-test('finds the buttons of pages, and presses them', { tag: '@core' }, async ({ swarmdeck }) => {
+test('the palette finds and clicks page buttons', { tag: '@core' }, async ({ swarmdeck }) => {
   test.slow()
   const page = await swarmdeck.open()
   await expect(page).toHaveURL(/#\/c\//)

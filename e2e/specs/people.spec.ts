@@ -1,43 +1,49 @@
-// A token for one stack: made in the settings, it opens pages that show this stack alone and are refused nothing.
+// A token that is limited to one stack sees only that stack, and its pages send no request that is denied.
 import { expect, test } from '../fixtures/cluster.ts'
 
-test('a developer looks after one stack', { tag: ['@core', '@browser'] }, async ({ demo: { page } }) => {
-  const { origin } = new URL(page.url())
-  await page.getByRole('link', { name: 'Settings' }).click()
-  await page.getByRole('button', { name: 'New token' }).click()
-  await page.getByLabel('Name').fill('mia')
-  await page.getByRole('radiogroup', { name: 'Role' }).getByText('Operator').click()
-  await page.getByRole('combobox', { name: 'Only these stacks' }).click()
-  await page.getByRole('option', { name: 'shop', exact: true }).click()
-  await page.keyboard.press('Escape')
-  await page.getByRole('button', { name: 'Create token' }).click()
-  const token = await page.getByLabel('Token', { exact: true }).innerText()
-  await expect(page.getByRole('row', { name: /^mia/ })).toContainText('shop')
+test(
+  'a developer manages one stack with a scoped token',
+  { tag: ['@core', '@browser'] },
+  async ({ demo: { page } }) => {
+    const { origin } = new URL(page.url())
+    await page.getByRole('link', { name: 'Settings' }).click()
+    await page.getByRole('button', { name: 'New token' }).click()
+    await page.getByLabel('Name').fill('mia')
+    await page.getByRole('radiogroup', { name: 'Role' }).getByText('Operator').click()
+    await page.getByRole('combobox', { name: 'Only these stacks' }).click()
+    await page.getByRole('option', { name: 'shop', exact: true }).click()
+    await page.keyboard.press('Escape')
+    await page.getByRole('button', { name: 'Create token' }).click()
+    const token = await page.getByLabel('Token', { exact: true }).innerText()
+    await expect(page.getByRole('row', { name: /^mia/ })).toContainText('shop')
 
-  const refused: string[] = []
-  page.on('websocket', (socket) =>
-    socket.on('framereceived', ({ payload }) => {
-      if (payload.includes('access.denied')) refused.push(String(payload))
-    }),
-  )
-  await page.goto('about:blank')
-  await page.goto(`${origin}/#token=${token}`)
-  await page.getByRole('main').getByRole('link', { name: /demo/i }).first().click()
-  const places = page.getByRole('navigation', { name: 'Places' }).getByRole('link')
-  const main = page.getByRole('main')
-  await expect(places).toHaveCount(9)
-  for (const place of await places.all()) {
-    await place.click()
-    await expect(main).toHaveAttribute('data-page', (await place.getAttribute('href'))?.slice(1) ?? '')
-  }
-  await places.filter({ hasText: 'Services' }).click()
-  await expect(main.getByRole('heading', { level: 1 })).toHaveText(/^Services.*stacks/)
-  await expect(main.getByRole('button', { name: 'Create', exact: true })).toHaveAccessibleDescription(/token/)
-  await main.getByRole('link', { name: 'shop_web', exact: true }).click()
-  await main.getByRole('button', { name: /^Restart/ }).click()
-  await page.getByRole('dialog').getByRole('button', { name: 'Restart shop_web' }).click()
-  await expect(page.getByRole('region', { name: 'Operations' })).toContainText('Restarting shop_web')
-  await page.goto(page.url().replace(/services.*/, 'nodes'))
-  await expect(main).toContainText('whole cluster')
-  expect(refused).toEqual([])
-})
+    const refused: string[] = []
+    page.on('websocket', (socket) =>
+      socket.on('framereceived', ({ payload }) => {
+        if (payload.includes('access.denied')) refused.push(String(payload))
+      }),
+    )
+    await page.goto('about:blank')
+    await page.goto(`${origin}/#token=${token}`)
+    await page.getByRole('main').getByRole('link', { name: /demo/i }).first().click()
+    const places = page.getByRole('navigation', { name: 'Places' }).getByRole('link')
+    const main = page.getByRole('main')
+    await expect(places).toHaveCount(9)
+    for (const place of await places.all()) {
+      await place.click()
+      await expect(main).toHaveAttribute('data-page', (await place.getAttribute('href'))?.slice(1) ?? '')
+    }
+    await places.filter({ hasText: 'Services' }).click()
+    await expect(main.getByRole('heading', { level: 1 })).toHaveText(/^Services.*stacks/)
+    await expect(main.getByRole('button', { name: 'Create', exact: true })).toHaveAccessibleDescription(
+      /token/,
+    )
+    await main.getByRole('link', { name: 'shop_web', exact: true }).click()
+    await main.getByRole('button', { name: /^Restart/ }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Restart shop_web' }).click()
+    await expect(page.getByRole('region', { name: 'Operations' })).toContainText('Restarting shop_web')
+    await page.goto(page.url().replace(/services.*/, 'nodes'))
+    await expect(main).toContainText('whole cluster')
+    expect(refused).toEqual([])
+  },
+)

@@ -1,4 +1,4 @@
-// A Compose file on a machine that is in no swarm, by its own Compose; the docker command line there is the oracle.
+// Compose projects on a server that is not in a swarm, verified with the Docker CLI.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../fixtures/machines.ts'
@@ -10,7 +10,7 @@ test.use({ hosts: { hosts: 1, more: { node2: 'sid' } } })
 const settled = { timeout: 90_000 }
 
 test(
-  'a project is started from a folder, seen, and taken down with its volumes',
+  'starts a project from a folder, lists it, and removes it with its volumes',
   { tag: '@lab' },
   async ({ swarmdeck, machines, cli }) => {
     test.setTimeout(240_000)
@@ -62,7 +62,7 @@ test(
     expect(await cli('node2', 'ps', '-aq')).toBe('')
     expect(await cli('node2', 'volume', 'ls', '-q')).toBe('')
 
-    // What Compose refuses is said with its own words, and leaves nothing.
+    // An invalid file shows Compose's error and leaves no containers.
     await projects.start()
     await projects.dialog.getByLabel('Name of the project').fill('broken')
     await projects.dialog.getByLabel('compose.yaml').fill('services:\n  web:\n    imagine: nginx\n')

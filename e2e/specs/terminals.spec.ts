@@ -1,11 +1,11 @@
-// Terminals: a command typed into a task, the dock over pages and a reload, and the question before a program is ended.
+// Terminals in a task's container.
 import { expect, test } from '../fixtures/cluster.ts'
 
 test(
-  'a terminal in a task outlives pages and reloads, and asks before it ends a program',
+  'a terminal survives navigation and reloads, and asks before stopping a running program',
   { tag: '@core' },
   async ({ cluster, docker }) => {
-    // The manager's host key is known
+    // Run on the manager, whose host key is already trusted.
     await docker.run('web', 'registry.lab:5000/web:1.0', '--constraint', 'node.role==manager')
     const { page } = await cluster.open('services/web')
     await page.getByRole('button', { name: 'Terminal in web.1' }).click()

@@ -1,9 +1,9 @@
-// See: the map shows what is connected with what, by mouse and by keyboard, and the address brings a selection back.
+// The topology map: mouse and keyboard navigation, and restoring the selection from the URL.
 import { expect, test } from '../fixtures/cluster.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 
-test('a service leads to its network and its nodes', { tag: '@core' }, async ({ cluster, docker }) => {
+test('selecting a service shows its network and nodes', { tag: '@core' }, async ({ cluster, docker }) => {
   await docker('node1', 'network', 'create', '--driver', 'overlay', 'back')
   await docker.run('api', image, '--network', 'back', '--replicas', '3')
   await docker.run('db', image, '--network', 'back', '--constraint', 'node.hostname==node2')

@@ -1,4 +1,5 @@
-// Deploys the stack with a changed container label. The original file does not know about migrations and moves, like a pipeline's.
+// Deploys the stack with a changed container label. Like a file in a CI pipeline, the original file does not
+// reflect migrations and moves.
 import type { Random } from '../random.ts'
 import { initialLocations, stackFile } from '../stackFile.ts'
 import type { Action } from '../step.ts'

@@ -1,4 +1,5 @@
-// Pushes to a branch that a small stack of its own follows. Afterward, the stack must equal the branch, or an alert must say why not.
+// Pushes to a branch that a small, separate stack follows. Afterward, the stack must match the branch, or an
+// alert must explain why it does not.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -117,7 +118,7 @@ const setUp: Action = {
   },
 }
 
-/** The environment that the branch asks for, or null if its files must be held back. */
+/** The environment variables that the branch defines, or null if its files must not be deployed. */
 function readBranch({ url }: TestRepository): string | null {
   const version = /"(VERSION=\w+)"/.exec(readFileSync(join(url, COMPOSE_PATH), 'utf8'))?.[1]
   return version === undefined
@@ -149,7 +150,7 @@ async function readRunning(lab: Lab): Promise<string> {
   return ownVariables(await lab.docker(MANAGER, 'inspect', '--format={{json .Config.Env}}', container))
 }
 
-/** An alert for a valid commit counts as a failed action, which only the step's failure can excuse. */
+/** An alert for a valid commit counts as a failed action, which is allowed only if a failure was injected. */
 async function waitForFollowing(
   { lab, swarmdeck }: Context,
   head: string,

@@ -128,7 +128,7 @@ async function run(
     outcome,
     async findHarm() {
       const harm: string[] = []
-      // A run goes on if only the request that watched it was cut off.
+      // The rule keeps running if only the polling request was interrupted.
       await retry(async () => {
         if ((await findRule(swarmdeck, ruleId))?.last?.outcome === 'running')
           throw new Error('The image rule is still running.')
@@ -157,7 +157,7 @@ async function run(
   }
 }
 
-/** Pushes a copy of `source` with a digest of its own. Returns its reference with that digest. */
+/** Pushes a copy of `source` with a unique digest. Returns its reference with that digest. */
 async function push(lab: Lab, source: string, target: string, build: string): Promise<string> {
   const output = await lab.shell(
     MANAGER,

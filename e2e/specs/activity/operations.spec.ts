@@ -1,4 +1,4 @@
-// Act: what is under way survives a reload and is taken back; changes by others meanwhile are told; all of it is in Activity.
+// Operations: reloading during one, undoing one, conflicts with other users' changes, and the Activity page.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
@@ -40,10 +40,7 @@ test(
   },
 )
 
-test('a change made by somebody else meanwhile is told before anything is done', async ({
-  cluster,
-  docker,
-}) => {
+test('reports a concurrent change before applying an action', async ({ cluster, docker }) => {
   await docker.run('web', web)
   const screen = await cluster.open('services/web')
   await screen.button('Scale').click()

@@ -1,10 +1,10 @@
-// A new app through the screen, on the demo swarm: from a repository of this machine to the page of the app that runs.
+// Creates an app on the demo swarm from a local repository.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../../fixtures/swarmdeck.ts'
 
-test('only the repository is typed, and its app runs', async ({ swarmdeck }) => {
+test('builds and runs an app from only a repository path', async ({ swarmdeck }) => {
   const repository = join(swarmdeck.home, 'returns')
   mkdirSync(repository)
   writeFileSync(join(repository, 'package.json'), '{ "scripts": { "start": "node server.js" } }')

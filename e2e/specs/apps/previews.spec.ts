@@ -1,4 +1,4 @@
-// Previews and the webhook through the screen, on the demo swarm.
+// Branch previews and the webhook, on the demo swarm.
 import { expect, test } from '../../fixtures/cluster.ts'
 
 test(

@@ -1,4 +1,4 @@
-// Backup, lost quorum, going on alone and restore on real managers, through the screen; the docker command line is the oracle.
+// Swarm state backup, quorum recovery and restore on real managers, verified with the Docker CLI.
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,12 +13,12 @@ const settled = { timeout: 120_000 }
 test.use({ hosts: { hosts: 4, managers: 3 } })
 
 test(
-  'a manager is backed up, two are lost, the third goes on alone; the backup lives again elsewhere',
+  'backs up a manager, recovers from losing two of three, and restores the backup on another server',
   { tag: '@lab' },
   async ({ swarmdeck, machines, cli }) => {
     test.setTimeout(500_000)
     meet(swarmdeck, machines, 'node1', 'node2', 'node3', 'node4')
-    // node4 is a machine outside: it stays free for the restore.
+    // Take node4 out of the swarm, so that it is free for the restore.
     await cli('node4', 'swarm', 'leave')
     await expect
       .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}'), settled)
@@ -43,7 +43,7 @@ test(
     await expect(page.dialog.consequences.first()).toBeVisible(settled)
     const verb = page.dialog.root.getByRole('button', { name: /^Back up node\d$/ })
     const chosen = (await verb.innerText()).replace('Back up ', '')
-    expect(chosen, 'not the leader, and not this connection’s own').not.toBe('node1')
+    expect(chosen, 'avoids the leader and the connected manager').not.toBe('node1')
     await verb.click()
     await expect(page.dialog.root).toBeHidden(settled)
     const list = screen.main.getByRole('list', { name: 'Backups' })
@@ -66,7 +66,7 @@ test(
     await screen.page.evaluate((hash_) => (location.hash = hash_), `/c/${id}/overview`)
     const problem = new SwarmProblem(screen.page)
     await expect(problem.title).toHaveText(/quorum/, settled)
-    // Machines that do not answer at all are waited for.
+    // The page first waits for the unreachable managers to time out.
     await expect(problem.main.getByText('node2').filter({ visible: true }).first()).toBeVisible(settled)
     await problem.button('Force a new cluster…').click({ timeout: 60_000 })
     await page.dialog.typedName.fill('node1')

@@ -1,5 +1,4 @@
-// The life of a swarm through the screen: made, joined, grown by token, locked, changed, ended. On machines of the test's
-// own; the docker command line is the oracle.
+// The lifecycle of a swarm on dedicated servers, verified with the Docker CLI.
 import { expect, test } from '../../fixtures/machines.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { ClusterPage } from '../../pages/clusterPage.ts'
@@ -7,11 +6,11 @@ import { SwarmProblem } from '../../pages/swarmProblem.ts'
 
 const settled = { timeout: 90_000 }
 
-test.describe('on fresh machines', () => {
+test.describe('on new servers', () => {
   test.use({ hosts: { hosts: 2 } })
 
   test(
-    'a swarm is made, joined, locked, unlocked, and ended by name',
+    'creates, joins, locks, unlocks and dissolves a swarm',
     { tag: '@lab' },
     async ({ swarmdeck, machines, cli }) => {
       test.setTimeout(300_000)
@@ -28,7 +27,7 @@ test.describe('on fresh machines', () => {
           '{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}} {{.Swarm.NodeAddr}}',
         )
 
-      // Made here, on the page of an engine without a swarm, with the address that the machine offers.
+      // Create the swarm with the suggested advertise address.
       let screen = await new Cluster(swarmdeck, ids.node1).open('cluster')
       let page = new ClusterPage(screen)
       const problem = new SwarmProblem(screen.page)
@@ -39,7 +38,7 @@ test.describe('on fresh machines', () => {
       await expect(page.joinLine('worker').copy).toBeVisible(settled)
       expect(await standing('node1')).toBe(`active true ${first}`)
 
-      // Joined from the page of the other engine: refused with another swarm's token, then with the line pasted whole.
+      // Join from the second host, first with a wrong token and then with the right one.
       const token = await cli('node1', 'swarm', 'join-token', '-q', 'worker')
       await screen.page.evaluate((hash) => (location.hash = hash), `/c/${ids.node2}/overview`)
       await problem.button('Join a swarm…').click()
@@ -58,13 +57,13 @@ test.describe('on fresh machines', () => {
       expect(await standing('node2')).toBe(`active false ${second}`)
       await expect(problem.main.getByRole('list', { name: 'Managers' })).toContainText(`${first}:2377`)
 
-      // The worker leaves; its manager goes on.
+      // The worker leaves the swarm.
       await problem.button('Leave swarm…').click()
       await dialog.confirm('Leave swarm')
       await expect(problem.button('Create a swarm…')).toBeVisible(settled)
       expect(await standing('node2')).toBe('inactive false')
 
-      // Autolock: the key is shown once, and is the engine's.
+      // Turning on autolock shows Docker's unlock key once.
       await screen.page.evaluate((hash) => (location.hash = hash), `/c/${ids.node1}/cluster`)
       await expect(page.autolock).not.toBeChecked()
       await page.turnAutolock()
@@ -81,7 +80,7 @@ test.describe('on fresh machines', () => {
       await expect(page.autolock).toBeChecked()
       await expect(screen.page.getByText(shown)).toBeHidden()
 
-      // Its engine starts again: locked, until the right key comes.
+      // After Docker restarts, the swarm stays locked until the right key is entered.
       await machines.exec('node1', 'service', 'docker', 'restart')
       await expect(problem.title).toHaveText(/locked/, settled)
       const field = problem.main.getByLabel('Unlock key', { exact: true })
@@ -94,13 +93,13 @@ test.describe('on fresh machines', () => {
       await expect(page.autolock).toBeChecked(settled)
       expect(await standing('node1')).toBe(`active true ${first}`)
 
-      // Another run of the program knows neither key nor token.
+      // After a restart, Swarmdeck has neither the key nor the token.
       await swarmdeck.restart()
       screen = await new Cluster(swarmdeck, ids.node1).open('cluster')
       page = new ClusterPage(screen)
       await expect(page.autolock).toBeChecked(settled)
 
-      // The last manager leaves only by the name of its cluster.
+      // The last manager can leave only after the cluster's name is typed.
       await screen.button('Leave swarm…').click()
       await expect(page.dialog.verb('Leave and end swarm')).toBeDisabled()
       await page.dialog.typedName.fill('second')

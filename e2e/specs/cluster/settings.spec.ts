@@ -1,9 +1,9 @@
-// The Cluster page of a swarm that stands: its join lines, settings and CA. The docker command line is the oracle.
+// The Cluster page: join commands, swarm settings and the CA, verified with the Docker CLI.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ClusterPage } from '../../pages/clusterPage.ts'
 
 test(
-  'join lines are shown and rotated, settings changed, and the CA rotated',
+  'shows and rotates join tokens, changes settings, and rotates the CA',
   { tag: '@core' },
   async ({ cluster, docker, swarmdeck }) => {
     const screen = await cluster.open('cluster')
@@ -29,7 +29,7 @@ test(
     await worker.rotate.click()
     await expect(dialog.commands).toHaveText(['docker swarm join-token --rotate worker'])
     await dialog.confirm('Rotate token')
-    await expect(worker.text, 'what was shown is hidden with it').not.toContainText(old)
+    await expect(worker.text, 'rotating hides the old token').not.toContainText(old)
     const fresh = await token('worker')
     expect(fresh).not.toBe(old)
     await worker.show.click()

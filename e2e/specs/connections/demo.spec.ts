@@ -1,7 +1,7 @@
-// The demo swarm: there for whoever has no swarm at hand, and never taken for a real one.
+// The demo swarm is for users without a swarm. It must never be mistaken for a real one.
 import { expect, test } from '../../fixtures/connect.ts'
 
-test('an empty start offers the demo swarm, marked as one', { tag: '@core' }, async ({ show }) => {
+test('the first start offers a clearly labeled demo swarm', { tag: '@core' }, async ({ show }) => {
   const { page, welcome, link } = await show()
   await expect(page.getByRole('heading', { level: 1, name: 'Welcome' })).toBeVisible()
   await page.getByRole('button', { name: 'Open the demo swarm' }).click()
@@ -13,7 +13,7 @@ test('an empty start offers the demo swarm, marked as one', { tag: '@core' }, as
   ).toHaveCount(1)
   await expect(page).toHaveTitle(/\(demo\)/)
   await link.header.getByRole('button', { name: /switch cluster/ }).click()
-  // The menu takes the focus a moment after it is seen, and covers the navigation until it is closed.
+  // The menu gets focus shortly after it appears, and covers the navigation until it is closed.
   await page.getByRole('menuitem', { name: /Demo/ }).press('Escape')
   await expect(page.getByRole('menu')).toBeHidden()
 

@@ -4,7 +4,7 @@ import { expect, screenOf, test } from '../../fixtures/connect.ts'
 import { startBrowserHost } from '../../fixtures/host.ts'
 
 test(
-  'the program behind the page is killed: told at once, and taken up again where its token is the same',
+  'the page reports a killed host, and reconnects only if the token is unchanged',
   { tag: '@browser' },
   async ({ page, folders }) => {
     test.setTimeout(240_000)
@@ -20,7 +20,7 @@ test(
       await expect(link.banner).toBeVisible()
       await expect(
         page.getByRole('region', { name: 'Nodes and their tasks' }),
-        'the last picture stays',
+        'the last known state stays visible',
       ).toBeVisible()
     } finally {
       await first.kill()

@@ -6,7 +6,7 @@ import { Cluster } from '../../pages/cluster.ts'
 const web = 'registry.lab:5000/web:1.0'
 const why = /read-only/i
 
-test('nothing can be changed through it, from any page, and everything once changes are allowed', async ({
+test('a read-only connection disables actions on every page until changes are allowed', async ({
   swarmdeck,
   swarm,
   docker,
@@ -54,7 +54,7 @@ test('nothing can be changed through it, from any page, and everything once chan
     .toBe(2)
 })
 
-/** Keeps its place, does nothing, and says why to everybody. */
+/** The button stays visible but disabled, and screen readers get the reason. */
 async function isRefused(button: Locator): Promise<void> {
   await expect(button).toHaveAttribute('aria-disabled', 'true')
   await expect(button).toHaveAccessibleDescription(why)

@@ -157,9 +157,9 @@ test.describe('with an SSH agent', () => {
   )
 })
 
-/** At the address `$1`: an sshd that wants a code (424242) after the key, by PAM. It counts how often it asks in /run/codes. */
+/** Starts an sshd at address `$1` that requires the key and then a code (424242). Logs each prompt to /run/codes. */
 const codeServer = `set -e
-ln -sf /usr/sbin/sshd /usr/sbin/sshd-code # PAM knows sshd by the name of its program
+ln -sf /usr/sbin/sshd /usr/sbin/sshd-code # PAM selects its configuration by program name
 printf '%s\\n' '#!/bin/sh' 'echo asked >>/run/codes' '[ "$(tr -d "\\000")" = 424242 ]' >/usr/local/bin/check-code
 chmod +x /usr/local/bin/check-code
 printf '%s\\n' 'auth required pam_exec.so expose_authtok quiet /usr/local/bin/check-code' 'auth required pam_permit.so' \

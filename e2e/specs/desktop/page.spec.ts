@@ -1,4 +1,4 @@
-// What the pages ask of the desktop shell: native choosers, downloads and more windows.
+// Features that need the desktop shell: native file dialogs, downloads and additional windows.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../../fixtures/swarmdeck.ts'

@@ -116,7 +116,7 @@ test(
         await expect.poll(() => native.windowCount()).toBe(0)
       })
 
-      await test.step('a second start reopens the same page, which then closes without a question', async () => {
+      await test.step('a second start reopens the same page, which then closes without a prompt', async () => {
         await desktop.launchSecondInstance()
         await expect((await desktop.open()).getByRole('main')).toContainText('node3')
         await native.clickMenuItem('Close Window')

@@ -6,10 +6,10 @@ import { type DownloadedLine, Logs } from '../../pages/logs.ts'
 test.use({ acceptDownloads: true })
 
 const chatty = 'registry.lab:5000/chatty:1.0'
-/** Its node may still have to pull the image. */
+/** The node may have to pull the image first. */
 const pulled = { timeout: 60_000 }
 
-/** A service that writes 20 lines, one of them to stderr after them, and two seconds later 5 more. */
+/** Creates a service that writes 20 lines to stdout, one to stderr, and two seconds later 5 more to stdout. */
 async function teller(docker: Docker): Promise<void> {
   const script =
     'for i in $(seq 20); do echo "line $i"; done; echo "something went wrong" >&2; sleep 2; ' +
@@ -18,7 +18,7 @@ async function teller(docker: Docker): Promise<void> {
   await docker('node1', 'service', 'create', ...quiet, '--name', 'teller', chatty, 'sh', '-c', script)
 }
 
-/** The numbers that chatty's lines of one task bear. */
+/** The line numbers that one task of `chatty` printed. */
 const numbersOf = (lines: readonly DownloadedLine[], task: string): number[] =>
   lines.filter((line) => line.task === task).map((line) => Number(/^line (\d+) from /.exec(line.text)?.[1]))
 
@@ -87,14 +87,14 @@ test(
   },
 )
 
-test('the reason a task gives on stderr is in its own log', { tag: '@lab' }, async ({ cluster, docker }) => {
+test('the log of a failed task shows its stderr', { tag: '@lab' }, async ({ cluster, docker }) => {
   await docker.run('crash', 'registry.lab:5000/crash:1.0', '--restart-delay', '2s')
   const screen = await cluster.open('services/crash')
   await screen.main.getByRole('checkbox', { name: 'With ended tasks' }).check()
   await screen
     .table('Tasks of crash')
     .rows.filter({ hasText: 'Failed' })
-    // The newest: the engine forgets the oldest after a few more.
+    // Use the latest task, because Docker soon prunes the older ones.
     .first()
     .getByRole('link', { name: 'Logs of crash.1' })
     .click()
@@ -107,7 +107,7 @@ test('the reason a task gives on stderr is in its own log', { tag: '@lab' }, asy
 })
 
 test(
-  'a pause holds still and counts, and nothing is missing when it follows again',
+  'pausing freezes the view and counts new lines, and resuming loses none',
   { tag: '@lab' },
   async ({ cluster, docker }) => {
     await docker.run('chatty', chatty, '--replicas', '2', '--env', 'RATE=200')
@@ -134,14 +134,14 @@ test(
       expect(numbers.length, task).toBeGreaterThan(200)
       expect(numbers, task).toEqual(numbers.map((_, index) => index + 1))
     }
-    // One task is left out by its tick.
+    // Clearing a task's checkbox hides its lines.
     await logs.pane.getByRole('checkbox', { name: /^chatty\.2/ }).click()
     expect(numbersOf(await logs.download(), 'chatty.2')).toEqual([])
   },
 )
 
 test(
-  'whoever scrolls up in a flood stays where they were, and finds all lines above',
+  'scrolling up in a fast log keeps the position and all earlier lines',
   { tag: '@lab' },
   async ({ cluster, docker }) => {
     const awk =
@@ -178,7 +178,7 @@ test(
 )
 
 test(
-  'fields of lines stand as columns, and a node has one log of all its tasks',
+  'shows JSON fields as columns, and combines the logs of the tasks on a node',
   { tag: '@lab' },
   async ({ cluster, docker }) => {
     const line = '{"level":"warn","msg":"slow answer","path":"/p/%s","user":{"id":%s}}\\n'

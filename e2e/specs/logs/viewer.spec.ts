@@ -6,7 +6,7 @@ test.use({ acceptDownloads: true })
 
 const chatty = 'registry.lab:5000/chatty:1.0'
 
-test('a log shows what docker shows, and nothing else', { tag: '@core' }, async ({ cluster, docker }) => {
+test('the log matches the output of docker service logs', { tag: '@core' }, async ({ cluster, docker }) => {
   await docker.run('chatty', chatty)
   const screen = await cluster.open('services/chatty/logs')
   const logs = new Logs(screen.page)
@@ -19,7 +19,7 @@ test('a log shows what docker shows, and nothing else', { tag: '@core' }, async 
 })
 
 test(
-  'services chosen together have one log, and no pattern freezes its search',
+  'merges the logs of selected services, and a slow regex does not freeze the search',
   { tag: '@core' },
   async ({ cluster, docker }) => {
     await docker.run('alpha', chatty)
@@ -36,7 +36,7 @@ test(
     await logs.regex.click()
     await logs.search.fill('line \\d+ from|level=\\w+')
     await expect(logs.hits).toHaveText(/^[\d,]+ lines?$/)
-    // Tries every way to part a line in pieces
+    // This pattern causes catastrophic backtracking.
     await logs.search.fill('^((.+)+)+!$')
     await expect(logs.pane.getByRole('alert')).toBeVisible()
     await logs.search.fill('nobody says this')

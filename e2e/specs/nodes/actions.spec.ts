@@ -1,11 +1,11 @@
-// Act on nodes through the screen: drain, pause, activate, labels; consequences first, and docker is asked afterwards.
+// Node actions (drain, pause, activate, labels and roles) and their previews, verified with the Docker CLI.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const web = 'registry.lab:5000/web:1.0'
 const settled = { timeout: 90_000 }
 
-test('a drain says which tasks move, moves them, and the node is activated again', async ({
+test('previews which tasks a drain moves, drains the node, and activates it again', async ({
   cluster,
   docker,
 }) => {
@@ -27,7 +27,7 @@ test('a drain says which tasks move, moves them, and the node is activated again
 
   await screen.button('Activate').click()
   await dialog.verb('Activate node2').click()
-  // What moved away does not come back by itself: offered, away from the button that was just pressed.
+  // Swarm does not move tasks back, so a rebalance is offered outside the dialog.
   await expect(screen.page.getByRole('button', { name: 'Rebalance web…' })).toBeVisible()
   await expect(dialog.root).toBeHidden()
   await screen.operations.expectDone('Activating node2')
@@ -83,7 +83,7 @@ test('labels are added, changed and removed, and undone from the tray', async ({
   await expect
     .poll(async () => (await docker.inspect('node', 'node2')).Spec.Labels)
     .toEqual({ zone: 'a', old: '1' })
-  // The command that stood in the dialog does the same.
+  // The Docker command shown in the dialog has the same effect.
   await docker('node1', ...command.split(' ').slice(1))
   expect((await docker.inspect('node', 'node2')).Spec.Labels).toEqual({ zone: 'b', disk: 'ssd' })
 })

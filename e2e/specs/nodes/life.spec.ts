@@ -11,7 +11,7 @@ const settled = { timeout: 90_000 }
 test.use({ hosts: { hosts: 3, managers: 1 } })
 
 test(
-  'a node is reached once its key is trusted, by its own way too, and leaves over that link',
+  'trusts the host key of a node, sets a custom connection, and removes the node over SSH',
   { tag: '@lab' },
   async ({ swarmdeck, machines, cli }) => {
     test.setTimeout(240_000)
@@ -20,12 +20,12 @@ test(
     const screen = await new Cluster(swarmdeck, id).open('nodes')
     const nodes = screen.table('Nodes')
     const dialog = new ActionDialog(screen.page)
-    // Their figures are read over the links, which tells how these stand.
+    // Reading the metrics opens the node connections, so their status is already known.
     await expect(nodes.row('node1').getByText('Ready')).toHaveCount(2)
     await expect(nodes.row('node2').getByText('Ready')).toHaveCount(2)
     await expect(nodes.row('node3').getByText('New key')).toBeVisible()
 
-    // Without the link nobody can tell it to leave: said, with the way on, and nothing happens.
+    // Without a connection, the node cannot be made to leave. The dialog shows the error and offers to force it.
     const { ID } = await cli.inspect('node', 'node3')
     await screen.goTo(`nodes/${ID}`)
     const node = new NodeScreen(screen, 'node3')
@@ -48,7 +48,7 @@ test(
     const kernel = (await machines.exec('node3', 'uname', '-r')).trim()
     await expect(screen.region('Machine').getByText(kernel)).toBeVisible()
 
-    // A way of its own is kept only where it leads to this very node.
+    // A custom connection is saved only if it reaches the same node.
     await node.link.getByRole('button', { name: 'Reach it another way…' }).click()
     const way = screen.page.getByRole('dialog', { name: 'Reach node3 another way' })
     await way.getByLabel('Host', { exact: true }).first().fill(machines.address('node2'))

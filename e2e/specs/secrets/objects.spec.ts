@@ -4,7 +4,7 @@ import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const web = 'registry.lab:5000/web:1.0'
 
-test('a secret is made, used, rotated where it lies, pruned, and guarded while it is used', async ({
+test('creates a secret, protects it while in use, rotates it at the same path, and removes it', async ({
   cluster,
   docker,
 }) => {
@@ -35,7 +35,7 @@ test('a secret is made, used, rotated where it lies, pruned, and guarded while i
   await dialog.field('Value').fill('second value')
   await dialog.field('Old versions to keep').fill('0')
   await expect(dialog.consequences).toContainText(['db_pw_v2', /web.*db_pw_v2/, 'db_pw'])
-  // The old value would be gone for good
+  // Removing the old version is irreversible, so the name must be typed.
   await dialog.typedName.fill('db_pw')
   await dialog.confirm('Rotate db_pw')
   await screen.operations.expectDone('Rotating db_pw')
@@ -51,7 +51,7 @@ test('a secret is made, used, rotated where it lies, pruned, and guarded while i
   await expect.poll(() => docker.list('secret', 'ls')).toEqual([])
 })
 
-test('a config is shown, and a taken name refused', { tag: '@core' }, async ({ cluster, docker, swarm }) => {
+test('shows a config, and rejects a duplicate name', { tag: '@core' }, async ({ cluster, docker, swarm }) => {
   await swarm.exec('node1', 'sh', '-c', 'echo "listen 80;" | docker config create site_conf -')
   const screen = await cluster.open('secrets')
   await screen.table('Secrets & configs').row('site_conf').getByRole('link').click()

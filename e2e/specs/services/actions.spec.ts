@@ -1,13 +1,13 @@
-// Act on services through the screen: consequences first, progress to the end, and the engine is asked whether it is so.
+// Service actions with their previews and progress, verified with the Docker CLI.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const web = (tag: string) => `registry.lab:5000/web:${tag}`
-/** Stopping, starting and watching tasks takes the engine a while. */
+/** Docker takes a while to stop, start and monitor tasks. */
 const settled = { timeout: 90_000 }
 
 test(
-  'scaling shows what follows, the docker command, and its progress until it converged',
+  'scaling shows a preview, the Docker command, and progress until it converges',
   { tag: '@core' },
   async ({ cluster, docker }) => {
     await docker.run('web', web('1.0'), '--replicas', '1')
@@ -20,7 +20,7 @@ test(
     await field.fill('3')
     await expect(dialog.title).toHaveText(/web.*1.*3/)
     await expect(dialog.consequences).toContainText([/2 .*tasks/, '3 nodes'])
-    // What appears does not move the field that is typed into.
+    // The preview must not move the field while the user types.
     expect(await field.boundingBox()).toEqual(place)
     await expect(dialog.commands).toHaveText(['docker service scale web=3'])
     await dialog.confirm('Scale web to 3')
@@ -32,7 +32,7 @@ test(
   },
 )
 
-test('a new image is pinned to its digest, as docker does, and can be rolled back', async ({
+test('a new image is pinned to its digest, as with the Docker CLI, and can be rolled back', async ({
   cluster,
   docker,
 }) => {
@@ -62,7 +62,7 @@ test('a new image is pinned to its digest, as docker does, and can be rolled bac
   expect((await docker.inspect('service', 'web')).Spec.TaskTemplate.ContainerSpec.Image).toBe(first)
 })
 
-test('a removal asks for the name, then the service is gone for docker too', async ({ cluster, docker }) => {
+test('removes a service after its name is typed', async ({ cluster, docker }) => {
   await docker.run('web', web('1.0'), '--replicas', '2')
   const screen = await cluster.open('services/web')
   await screen.button('More actions on web').click()

@@ -1,10 +1,10 @@
-// Act: a service is created with every field of the form, and is what the docker command shown would have made.
+// The form for creating a service.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { CreateService } from '../../pages/createService.ts'
 
 const web = 'registry.lab:5000/web:1.0'
 
-test('a service is created with all its settings, as the docker command shown creates it', async ({
+test('the form and the Docker command that it shows create the same service', async ({
   cluster,
   docker,
   swarm,
@@ -91,14 +91,14 @@ test('a service is created with all its settings, as the docker command shown cr
     },
   })
 
-  // The command is accepted by docker itself and makes the same service.
+  // The Docker CLI accepts the command and creates the same service.
   await docker('node1', 'service', 'rm', 'shop')
   await swarm.exec('node1', 'sh', '-c', command.replace('docker service create', '$& --detach --quiet'))
   const same = await docker.inspect('service', 'shop')
   expect(withoutNoise(same.Spec)).toEqual(withoutNoise(made.Spec))
 })
 
-test('a name or an image that cannot be is refused at its field, and nothing is sent', async ({
+test('an invalid name, image or port is flagged at its field, and nothing is created', async ({
   cluster,
   docker,
 }) => {
@@ -126,7 +126,7 @@ test('a name or an image that cannot be is refused at its field, and nothing is 
   expect((await docker.list('service', 'ls')).map((each) => each.Name)).toEqual(['taken'])
 })
 
-test('a global service starts on each node, and is undone', { tag: '@core' }, async ({ cluster, docker }) => {
+test('creates a global service, and undoes that', { tag: '@core' }, async ({ cluster, docker }) => {
   const screen = await cluster.open('services')
   await screen.button('Create').first().click()
   const form = new CreateService(screen.page)
@@ -144,7 +144,7 @@ test('a global service starts on each node, and is undone', { tag: '@core' }, as
   await expect.poll(() => docker.list('service', 'ls')).toEqual([])
 })
 
-/** What the docker command line fills in by itself and means nothing. */
+/** Removes the irrelevant defaults that the Docker CLI adds. */
 function withoutNoise(spec: object): unknown {
   return JSON.parse(
     JSON.stringify(spec, (key, value: unknown) =>

@@ -21,7 +21,7 @@ test('a service shows its tasks, settings and spec', { tag: '@core' }, async ({ 
   await expect(screen.main.getByRole('tabpanel')).toContainText(told.ID)
 })
 
-test('a node shows what it is and what runs on it', { tag: '@core' }, async ({ cluster, docker }) => {
+test('a node shows its tasks, labels and spec', { tag: '@core' }, async ({ cluster, docker }) => {
   await docker.run('web', web, '--constraint', 'node.hostname==node2')
   await docker('node1', 'node', 'update', '--label-add', 'disk=ssd', 'node2')
   const screen = await cluster.open('nodes')
@@ -38,7 +38,7 @@ test('a node shows what it is and what runs on it', { tag: '@core' }, async ({ c
   await expect(screen.main.getByText('Nothing runs here now.')).toBeVisible()
 })
 
-test('what is not there says so', async ({ cluster }) => {
+test('an unknown service, node or stack shows a not-found message', async ({ cluster }) => {
   const screen = await cluster.open('services/nobody')
   await expect(screen.main.getByText(/service .*nobody/i)).toBeVisible()
   await screen.goTo('nodes/nobody')

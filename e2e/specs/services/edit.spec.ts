@@ -1,7 +1,7 @@
-// Act: the settings of a service in one form, on the demo swarm.
+// The form for editing a service, on the demo swarm.
 import { expect, test } from '../../fixtures/cluster.ts'
 
-test('settings of a running service are changed in one form, and only those', async ({ demo: screen }) => {
+test('editing a service changes only the edited settings', async ({ demo: screen }) => {
   const { page } = screen
   await screen.goTo('services/shop_web')
   await expect(screen.button('Edit')).toBeEnabled()
@@ -10,7 +10,7 @@ test('settings of a running service are changed in one form, and only those', as
   const field = (name: string) => form.getByRole('textbox', { name, exact: true })
   const outcome = form.getByRole('complementary', { name: 'What would happen' })
 
-  // The old value, typed again, is no change.
+  // Retyping the original value does not count as a change.
   const image = await field('Image').inputValue()
   await field('Image').fill(image.replace(/:.*/, ':4.11.3'))
   await expect(form.getByRole('button', { name: 'Undo the change of Image' })).toBeVisible()
@@ -28,7 +28,7 @@ test('settings of a running service are changed in one form, and only those', as
     'docker service update --limit-memory 1g --env-add API_URL=http://api:4000 shop_web',
   )
 
-  // Somebody else scales it meanwhile.
+  // Another user scales the service while the form is open.
   await field('Replicas').fill('4')
   const [other] = await Promise.all([
     page.context().waitForEvent('page'),

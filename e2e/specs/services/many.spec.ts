@@ -1,4 +1,4 @@
-// A swarm with more than a thousand services is still a table one can work in.
+// The Services table stays usable with more than a thousand services.
 import { expect, test } from '../../fixtures/swarmdeck.ts'
 import { Screen } from '../../pages/cluster.ts'
 
@@ -14,7 +14,7 @@ test('twelve hundred services are shown, filtered, sorted and scrolled', async (
   const services = new Screen(page, id).table('Services')
   await expect(services.grid).toHaveAttribute('aria-rowcount', '1201', { timeout: 90_000 })
 
-  // Only what is in sight is drawn; the end is reached all the same.
+  // Only visible rows are rendered, but the End key still reaches the last row.
   const first = await services.rows.first().innerText()
   await services.rows.first().focus()
   await page.keyboard.press('End')

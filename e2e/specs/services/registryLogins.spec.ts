@@ -1,4 +1,4 @@
-// A registry login that is kept here: checked by the cluster, given to services, and never lost by an update.
+// Saved registry credentials are verified by the cluster, passed to services, and kept across updates.
 import { privateRegistry } from '../../fixtures/privateRegistry.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
@@ -6,7 +6,7 @@ import { ActionDialog } from '../../pages/actionDialog.ts'
 const settled = { timeout: 60_000 }
 
 test(
-  'nodes without a login of their own pull with the one kept here, also after an update without it',
+  'nodes pull with the saved credentials, even after an update that does not resend them',
   { tag: '@lab' },
   async ({ cluster, docker, lab }) => {
     test.setTimeout(300_000)
@@ -33,7 +33,7 @@ test(
       await panel.getByRole('button', { name: 'Test' }).click()
       await expect(panel).toContainText('Login Succeeded')
 
-      // Without a login nobody pulls it: the service is made so, and waits.
+      // The service is created without credentials, so no node can pull its image yet.
       await docker.run('priv', image('1.0'), '--mode', 'global')
       await screen.goTo('services/priv')
       await screen.button('Change image').click()
@@ -48,7 +48,7 @@ test(
         ).length
       await expect.poll(() => running('web:2.0'), settled).toBe(3)
 
-      // The engine keeps the login that the service has; nodes 2 and 3 have none of their own.
+      // Docker keeps the service's credentials. node2 and node3 are not logged in themselves.
       await screen.button('Change image').click()
       await update.field('Image').fill(image('1.0'))
       await update.root.getByRole('button', { name: /^Update priv/ }).click()

@@ -1,4 +1,4 @@
-// Filtering and sorting tables. The address restores the view.
+// Filtering and sorting tables. The view is stored in the URL.
 import { expect, test } from '../../fixtures/cluster.ts'
 
 const web = 'registry.lab:5000/web:1.0'
@@ -11,7 +11,7 @@ test('services stay filtered and sorted after a reload', { tag: '@core' }, async
   const screen = await cluster.open('services')
   const services = screen.table('Services')
   await expect(services.rows).toContainText(['alpha', 'beta', 'gamma', 'omega'])
-  // Rows hold still under the pointer, so what they are sorted by must be there before.
+  // Rows are not re-sorted under the pointer, so wait for the final values before sorting.
   for (const name of ['alpha', 'omega'])
     await expect(services.row(name)).toContainText('3/3', { timeout: 60_000 })
 
@@ -41,14 +41,14 @@ test('services stay filtered and sorted after a reload', { tag: '@core' }, async
   await expect(services.rows).toHaveCount(4)
 })
 
-test('nodes are narrowed down by role and label and sorted by tasks', async ({ cluster, docker }) => {
+test('filters nodes by role and label, and sorts them by tasks', async ({ cluster, docker }) => {
   await docker('node1', 'node', 'update', '--label-add', 'zone=a', 'node3')
   await docker.run('web', web, '--replicas', '2', '--constraint', 'node.hostname==node2')
   const screen = await cluster.open('nodes')
   const nodes = screen.table('Nodes')
   await expect(nodes.rows).toContainText(['node1', 'node2', 'node3'])
   await expect(nodes.row('node1')).toContainText('Leader')
-  // Rows hold still under the pointer, so what they are sorted by must be there before.
+  // Rows are not re-sorted under the pointer, so wait for the final values before sorting.
   await expect(nodes.row('node2').getByRole('img', { name: 'Tasks of node2: 2 running' })).toBeVisible()
   await nodes.head('Tasks').click()
   await nodes.head('Tasks').click()

@@ -1,5 +1,4 @@
-// The page of a task, on the demo swarm: its processes, a terminal that moves into the dock, files down and up, and its
-// replacement, after which the page shows the new task.
+// A task's page on the demo swarm: processes, the terminal, file transfers, and replacing the task.
 import { readFileSync } from 'node:fs'
 import { expect, test } from '../../fixtures/swarmdeck.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
@@ -7,7 +6,7 @@ import { Screen } from '../../pages/cluster.ts'
 
 test.use({ acceptDownloads: true })
 
-test('a task is looked into, changed and replaced from its page', async ({ swarmdeck }) => {
+test('inspects a task, transfers files, and replaces the task', async ({ swarmdeck }) => {
   const endpoint = { kind: 'demo', nodes: 3, services: 12 } as const
   const id = await swarmdeck.save({ name: 'tasks', endpoint })
   const screen = new Screen(await swarmdeck.open(`/c/${id}/services/shop_api`), id)
@@ -17,9 +16,9 @@ test('a task is looked into, changed and replaced from its page', async ({ swarm
   await screen.tab('Processes').click()
   await expect(screen.table('Processes of shop_api.2').rows.first()).toContainText(/\d ?%.*MiB.*server\.js/)
 
-  // A terminal goes on in the dock when the page is left.
+  // The terminal keeps running in the dock after the user leaves the page.
   await screen.tab('Terminal').click()
-  // At once: what is typed before the shell has started arrives as well.
+  // Type immediately: input sent before the shell starts must not be lost.
   await page.keyboard.type('echo still-here\n')
   const terminal = page.getByRole('group', { name: 'Terminal shop_api.2' })
   await expect(terminal).toContainText(/still-here.*still-here/s)
@@ -63,7 +62,7 @@ test('a task is looked into, changed and replaced from its page', async ({ swarm
   await expect(files.row('note.txt')).toContainText('6 B')
   expect(await download()).toBe('second')
 
-  // Files are dropped, too, and the keyboard opens what is found.
+  // Files can also be uploaded by drag and drop, and Enter opens a folder.
   const dropped = await page.evaluateHandle(() => {
     const data = new DataTransfer()
     data.items.add(new File(['dropped'], 'dropped.txt'))

@@ -1,5 +1,5 @@
-// What is wrong with machines stands at each of them with its repair: ticked, it is done before the machine joins. With autolock,
-// the unlock key is shown before one goes on.
+// Setup lists each server's problems with a fix, and applies the selected fixes before the server joins.
+// With autolock, it shows the unlock key before continuing.
 import { expect, test } from '../../fixtures/machines.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
@@ -8,7 +8,7 @@ const patience = { timeout: 60_000 }
 test.use({ hosts: { hosts: 2 } })
 
 test(
-  'a closed port and a stopped engine are repaired; another swarm is left only where the user ticks it',
+  'opens a closed port and starts Docker, but leaves another swarm only if the user selects that',
   { tag: '@lab' },
   async ({ machines, swarmdeck, cli }) => {
     test.setTimeout(400_000)

@@ -1,4 +1,4 @@
-// Fresh machines to a swarm, on real hosts, with few clicks: whatever can be found out or repaired is not asked for.
+// Sets up a swarm on new servers. This takes few clicks, because the wizard detects and fixes as much as it can.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from '@playwright/test'
@@ -9,7 +9,7 @@ import { SetupPages } from '../../pages/setupPages.ts'
 /** The lab has no Docker Hub. */
 const testImage = 'registry.lab:5000/web:1.0'
 
-/** Counts the presses of the mouse from now on. */
+/** Starts counting clicks, and returns a function that reads the count. */
 async function countClicks(page: Page): Promise<() => Promise<number>> {
   await page.evaluate(() => {
     let clicks = 0
@@ -22,7 +22,7 @@ async function countClicks(page: Page): Promise<() => Promise<number>> {
   return () => page.evaluate(() => Number(document.documentElement.dataset['clicks'] ?? 0))
 }
 
-test.describe('three machines, one without Docker, one that asks for a password', () => {
+test.describe('three servers, one without Docker and one that needs a password', () => {
   test.use({ hosts: { hosts: 2, more: { node3: 'bare' } } })
 
   test(
@@ -55,7 +55,7 @@ test.describe('three machines, one without Docker, one that asks for a password'
   )
 })
 
-test.describe('two machines that ssh gets into', () => {
+test.describe('two servers from ~/.ssh/config', () => {
   test.use({ hosts: { hosts: 2 } })
 
   test(

@@ -1,11 +1,10 @@
-// A Compose file of version 2 with many services and builds, made fit for a swarm through the screen, built, pushed and
-// deployed; the docker command line is the judge.
+// Adapts a version 2 Compose file for Swarm, builds and pushes its images, and deploys it.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
 
-/** Images that are built, pushed and pulled. */
+/** Allows time for building, pushing and pulling images. */
 const settled = { timeout: 120_000 }
 const image = 'registry.lab:5000/web:1.0'
 
@@ -74,7 +73,7 @@ networks:
 `
 
 test(
-  'a file for one machine is adapted, its image built and pushed, and deployed',
+  'adapts a single-host Compose file, builds and pushes its images, and deploys it',
   { tag: '@lab' },
   async ({ cluster, docker, swarmdeck }) => {
     test.setTimeout(300_000)
@@ -110,7 +109,7 @@ test(
     ])
       await expect(adapted(text)).toHaveCount(1)
 
-    // Each image is built where it is named, with what the file says of the build.
+    // Build each image from its entry in the panel. The build arguments come from the file.
     for (const [name, args] of [
       ['web', 'WORD=adapted'],
       ['api', ''],

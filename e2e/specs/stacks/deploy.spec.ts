@@ -1,4 +1,4 @@
-// A stack through the screen, from its first line to its removal; the docker command line is the judge of every step.
+// Creating, deploying and removing a stack in the UI. Each step is verified with the Docker CLI.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,10 +7,10 @@ import { ActionDialog } from '../../pages/actionDialog.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
 
 const web = (tag: string) => `registry.lab:5000/web:${tag}`
-/** Images that are pulled, tasks that start and stop. */
+/** Allows time for pulling images and for starting and stopping tasks. */
 const settled = { timeout: 90_000 }
 
-/** The sample images do not heed the stop signal, and an update watches each new task. */
+/** Speeds up deploys: the sample images ignore the stop signal, and an update monitors each new task. */
 const quick = `    stop_grace_period: 1s
     deploy:
       update_config:
@@ -35,7 +35,7 @@ volumes:
   data: {}
 `
 
-test('a stack is written, corrected, planned, deployed, changed, taken back and removed with its volume', async ({
+test('writes, fixes, deploys, updates and rolls back a stack, then removes it with its volume', async ({
   cluster,
   docker,
 }) => {
@@ -44,7 +44,7 @@ test('a stack is written, corrected, planned, deployed, changed, taken back and 
   const stack = new StackScreen(screen)
   const dialog = new ActionDialog(screen.page)
 
-  // What is wrong is said at its place, and corrected there.
+  // Clicking an error jumps to its line.
   await screen.button('Begin with an empty file').click()
   await stack.name.fill('shop')
   await stack.write(file('1.0', withCache).replace('image:', 'imagee:'))
@@ -59,7 +59,7 @@ test('a stack is written, corrected, planned, deployed, changed, taken back and 
   await stack.write(file('1.0', withCache))
   await stack.isRight()
 
-  // Nothing is made before it is deployed.
+  // Planning creates nothing.
   await stack.plan()
   await expect(stack.sentence).toContainText(/2 services.*3 tasks/)
   await expect(stack.item('web')).toBeVisible()
@@ -71,7 +71,7 @@ test('a stack is written, corrected, planned, deployed, changed, taken back and 
   expect(spec.TaskTemplate.ContainerSpec.Image).toContain(`${web('1.0')}@sha256:`)
   expect(await docker.tasks('shop_web')).toHaveLength(2)
 
-  // An update: only what differs, in the file's own words.
+  // The plan for an update shows only the differences, with Compose field names.
   await screen.button('Edit files').click()
   await expect(stack.code).toContainText(web('1.0'))
   await stack.write(file('2.0', withCache).replace('replicas: 2', 'replicas: 3'))
@@ -85,13 +85,13 @@ test('a stack is written, corrected, planned, deployed, changed, taken back and 
   await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
   expect((await docker.inspect('service', 'shop_web')).Spec.Mode.Replicated.Replicas).toBe(3)
 
-  // Changed by hand since: said in the next plan.
+  // The next plan reports manual changes.
   await docker('node1', 'service', 'scale', '--detach', 'shop_web=1')
   await screen.goTo('stacks/shop')
   await screen.main.getByRole('link', { name: 'Redeploy' }).click()
   await expect(stack.field('shop_web', 'replicas')).toContainText('changed by hand')
 
-  // Back to the first revision, as a plan first.
+  // Rolling back to the first revision shows a plan first.
   await screen.goTo('stacks/shop/history')
   await expect(stack.revision(2)).toContainText('Done')
   await stack.revision(2).getByRole('button', { name: 'Compare revision 2' }).click()
@@ -114,7 +114,7 @@ test('a stack is written, corrected, planned, deployed, changed, taken back and 
   )
   expect((await docker.inspect('service', 'shop_web')).Spec.Mode.Replicated.Replicas).toBe(2)
 
-  // What the files no longer have stays, unless it is asked for.
+  // A service that was removed from the file keeps running unless pruning is selected.
   await screen.goTo('stacks/shop/edit')
   await expect(stack.code).toContainText('cache')
   await stack.write(file('1.0'))
@@ -127,7 +127,7 @@ test('a stack is written, corrected, planned, deployed, changed, taken back and 
   await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
   expect((await docker.list('service', 'ls')).map(({ Name }) => Name)).toEqual(['shop_web'])
 
-  // Its data goes only where that was said.
+  // A volume is removed only if it is selected.
   expect(await docker('node1', 'volume', 'ls', '-q')).toContain('shop_data')
   await screen.goTo('stacks/shop')
   await screen.button('Remove…').click()
@@ -139,7 +139,7 @@ test('a stack is written, corrected, planned, deployed, changed, taken back and 
   expect(await docker('node1', 'volume', 'ls', '-q')).not.toContain('shop_data')
 })
 
-test('a stack that docker deployed is edited here', { tag: '@core' }, async ({ cluster, docker, swarm }) => {
+test('edits a stack that the Docker CLI deployed', { tag: '@core' }, async ({ cluster, docker, swarm }) => {
   test.setTimeout(240_000)
   const text = file('1.0').replaceAll("'", `'\\''`)
   await swarm.exec('node1', 'sh', '-c', `printf '%s' '${text}' | docker stack deploy -c - blog`)
@@ -159,7 +159,7 @@ test('a stack that docker deployed is edited here', { tag: '@core' }, async ({ c
   expect((await docker.inspect('service', 'blog_web')).Spec.Mode.Replicated.Replicas).toBe(1)
 })
 
-test('the files are completed from the live swarm, and compared with what runs', async ({
+test('the editor suggests names from the swarm and compares the files with the running stack', async ({
   cluster,
   docker,
 }) => {
@@ -168,7 +168,7 @@ test('the files are completed from the live swarm, and compared with what runs',
   const screen = await cluster.open('stacks/+new')
   const stack = new StackScreen(screen)
 
-  // A network of the swarm is offered where one is named, and declared for it.
+  // Accepting a suggested network also declares it as external.
   await screen.button('Begin with an empty file').click()
   await stack.name.fill('wiki')
   await stack.write(`${file('1.0').replace('replicas: 2', 'replicas: 1')}    networks:\n      - `)
@@ -184,7 +184,7 @@ test('the files are completed from the live swarm, and compared with what runs',
     { Target: Id },
   ])
 
-  // What somebody changed meanwhile is said at the stack, and stands beside the files.
+  // Manual changes appear on the stack's page and in the editor's comparison.
   await docker('node1', 'service', 'scale', '--detach', 'wiki_web=3')
   await screen.goTo('stacks/wiki')
   await expect(screen.main.getByRole('status', { name: 'Changed by hand' })).toContainText(
@@ -198,11 +198,7 @@ test('the files are completed from the live swarm, and compared with what runs',
   )
 })
 
-test('a stack comes from a branch of a Git repository, with the files that it names', async ({
-  cluster,
-  docker,
-  swarmdeck,
-}) => {
+test('deploys a stack and its referenced files from a Git branch', async ({ cluster, docker, swarmdeck }) => {
   test.setTimeout(240_000)
   const repository = join(swarmdeck.home, 'wiki')
   const git = (...words: string[]) =>

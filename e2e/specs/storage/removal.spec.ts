@@ -1,9 +1,9 @@
-// A volume on the screen, until nobody needs it. The docker command line is the oracle.
+// Listing and removing a volume, verified with the Docker CLI.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
 test(
-  'a volume that docker made is listed, and removed by its name',
+  'lists a volume created with the Docker CLI, and removes it after its name is typed',
   { tag: '@core' },
   async ({ cluster, docker }) => {
     await docker('node1', 'volume', 'create', 'spare')

@@ -10,7 +10,7 @@ const web = 'registry.lab:5000/web:1.0'
 test.use({ hosts: { hosts: 3, managers: 1 } })
 
 test(
-  'a share is tried on every node before it is used, made on chosen ones, and a volume migrates',
+  'tests a share on every node, creates its volume on selected nodes, and migrates a volume',
   { tag: '@lab' },
   async ({ swarmdeck, machines, cli }) => {
     test.setTimeout(300_000)
@@ -22,7 +22,7 @@ test(
     await screen.page.getByRole('textbox', { name: 'Export' }).fill('/srv/site')
     await screen.page.getByRole('textbox', { name: 'Image for the test' }).fill(web)
     await screen.button('Test on every node').click()
-    // The kernel of these machines has no NFS, which is the reason, and the engine's own words stand beneath.
+    // The lab's kernel has no NFS support. Each row shows that cause and Docker's error.
     const lines = screen.page.getByRole('table', { name: 'Test on each node' })
     for (const node of ['node1', 'node2', 'node3']) {
       await expect(lines.getByRole('row', { name: node })).toContainText('NFS client', settled)
