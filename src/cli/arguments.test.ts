@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { readCommand } from './arguments.ts'
 
-it('opens the window, or the browser with what only that takes', () => {
+it('splits the arguments between the window and the browser fallback', () => {
   expect(readCommand(['--demo', '--data', 'here', '--port=0', '--disable-gpu', '--lang=de'])).toEqual({
     kind: 'open',
     forWindow: ['--demo', '--data=here', '--disable-gpu', '--lang=de'],
@@ -9,7 +9,7 @@ it('opens the window, or the browser with what only that takes', () => {
   })
 })
 
-it('leaves the options of serve to the browser host', () => {
+it('passes the options of serve through to the browser host', () => {
   expect(readCommand(['serve', '--port', '1'])).toEqual({ kind: 'serve', args: ['--port', '1'] })
   expect(readCommand(['--help'])).toEqual({ kind: 'help' })
   expect(readCommand(['-v'])).toEqual({ kind: 'version' })
@@ -21,6 +21,6 @@ it.each([
   [['up'], 'Unknown command up.'],
   [['--data'], '--data takes a value.'],
   [['--demo=yes'], '--demo takes no value.'],
-])('refuses %j', (args, reason) => {
+])('rejects %j', (args, reason) => {
   expect(readCommand(args)).toEqual({ kind: 'refused', reason })
 })

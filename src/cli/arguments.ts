@@ -1,16 +1,16 @@
-// The command line of `swarmdeck`. What belongs to `swarmdeck serve` is read by the browser host itself.
+// Parses the `swarmdeck` command line. The browser host parses the options of `swarmdeck serve` itself.
 import { parseArgs } from 'node:util'
 import { nearest } from '../main/core/compose/validate/suggest.ts'
 
 export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a window, or in the browser without Electron
        swarmdeck serve [options]   run the browser host with its REST API (swarmdeck serve --help)
-       swarmdeck service install   run it always, as a systemd service (swarmdeck service --help)
+       swarmdeck service install   install it as a systemd service (swarmdeck service --help)
   --demo       open the demo swarm
-  --data DIR   folder of the database and the log
+  --data DIR   folder for the database and the log
   --version    show the version
-  --help       show this`
+  --help       show this help`
 
-/** Those from `port` to `listen` are for the browser, in case that no window can open. */
+/** The options from `port` to `listen` apply only if Swarmdeck falls back to the browser. */
 const options = {
   demo: { type: 'boolean' },
   data: { type: 'string' },
@@ -29,10 +29,9 @@ export type Command =
   | { readonly kind: 'service'; readonly args: readonly string[] }
   | { readonly kind: 'help' }
   | { readonly kind: 'version' }
-  /** The sentence that says what is wrong. */
   | { readonly kind: 'refused'; readonly reason: string }
 
-/** Reads the arguments after the program's name. */
+/** @param args the arguments after the executable's name */
 export function readCommand(args: readonly string[]): Command {
   const [verb, ...rest] = args
   if (verb === 'serve' || verb === 'service') return { kind: verb, args: rest }
@@ -78,7 +77,7 @@ export function readCommand(args: readonly string[]): Command {
   }
 }
 
-/** Switches of Chromium and Electron, as in --disable-gpu: passed on. */
+/** Chromium and Electron switches, such as --disable-gpu, are passed through. */
 const chromiumSwitch =
   /^--(no-sandbox|in-process-gpu|lang|proxy-.*|(disable|enable|force|ignore|inspect|log|ozone|remote|use)(-.*)?)$/
 

@@ -18,7 +18,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(root, { recursive: true }))
 
-it('finds a sandbox that Ubuntu blocks, unless a profile allows Electron', () => {
+it('detects Ubuntu’s sandbox restriction, unless an AppArmor profile allows Electron', () => {
   expect(isBlocked()).toBe(false)
   write('proc/sys/kernel/apparmor_restrict_unprivileged_userns', '1\n')
   expect(isBlocked()).toBe(true)
@@ -29,18 +29,18 @@ it('finds a sandbox that Ubuntu blocks, unless a profile allows Electron', () =>
   expect(isBlocked()).toBe(false)
 })
 
-it('finds user namespaces that are turned off', () => {
+it('detects disabled user namespaces', () => {
   write('proc/sys/user/max_user_namespaces', '0\n')
   expect(isBlocked()).toBe(true)
 })
 
-it.runIf(process.getuid?.() === 0)('is content with a helper that is setuid root', () => {
+it.runIf(process.getuid?.() === 0)('accepts a setuid root helper', () => {
   write('proc/sys/user/max_user_namespaces', '0\n')
   chmodSync(join(root, 'dist/chrome-sandbox'), 0o4755)
   expect(isBlocked()).toBe(false)
 })
 
-it.skipIf(isWindows)('tells from Electron’s last words why it did not start', () => {
+it.skipIf(isWindows)('explains a startup failure from Electron’s stderr', () => {
   const said =
     'FATAL:setuid_sandbox_host.cc(158)] The SUID sandbox helper binary was found, but is not configured correctly.'
   expect(reasonOfFailure('/opt/my app/electron', said)).toContain(

@@ -1,32 +1,33 @@
-// Why Electron cannot open a window on this machine, and what to do about it.
+// Diagnoses why Electron cannot open a window on this computer, and suggests a fix.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { shellQuote } from '../shared/text/shellQuote.ts'
 
-/** What is known before the start; null where nothing is in the way. */
+/** Runs before Electron starts. Returns null if no problem is found. */
 export function desktopObstacle(electron: string, args: readonly string[]): string | null {
   if (process.platform !== 'linux') return null
   const { DISPLAY = '', WAYLAND_DISPLAY = '' } = process.env
-  if (DISPLAY + WAYLAND_DISPLAY === '') return 'There is no display for a window here.'
+  if (DISPLAY + WAYLAND_DISPLAY === '') return 'No display is available, so a window cannot be opened.'
   if (args.includes('--no-sandbox')) return null
   if (process.getuid?.() === 0) {
-    return 'Electron does not run as root with its sandbox on: start Swarmdeck as an ordinary user for a window.'
+    return 'Electron cannot run as root with its sandbox enabled. To get a window, start Swarmdeck as a regular user.'
   }
   return sandboxIsBlocked(electron, '/') ? blockedSandbox(electron) : null
 }
 
-/** What Electron's last words say where it could not start; null for any other end. */
+/** Recognizes startup failures in Electron's stderr. Returns null for any other exit. */
 export function reasonOfFailure(electron: string, stderr: string): string | null {
   if (/SUID sandbox helper|No usable sandbox/.test(stderr)) return blockedSandbox(electron)
   const library = /error while loading shared libraries: ([^\s:]+)/.exec(stderr)?.[1]
-  if (library !== undefined) return `Electron needs ${library}, which is not installed here.`
+  if (library !== undefined) return `Electron needs ${library}, which is not installed.`
   if (/Missing X server|cannot open display/i.test(stderr)) return 'The display could not be opened.'
   return null
 }
 
 /**
- * Chromium's sandbox needs user namespaces or its helper as setuid root. `root` is `/`. Where AppArmor restricts the
- * namespaces, a profile that names Electron may allow them: then only the start can tell.
+ * Chromium's sandbox needs user namespaces or a setuid root helper. If AppArmor restricts namespaces, a profile
+ * for Electron may still allow them, so the only way to find out is to start it.
+ * @param root the file system root, which is `/` except in tests
  */
 export function sandboxIsBlocked(electron: string, root: string): boolean {
   const helper = statSync(join(dirname(electron), 'chrome-sandbox'), { throwIfNoEntry: false })

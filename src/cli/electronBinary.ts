@@ -1,4 +1,4 @@
-// Where Electron's executable is. Its npm package does not hold it: the first start downloads it, where that is allowed.
+// Locates the Electron executable. The npm package does not include it, so it is downloaded on first use.
 import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -10,14 +10,14 @@ const executables: Partial<Record<NodeJS.Platform, string>> = {
   win32: 'electron.exe',
 }
 
-/** The path of the executable that is here already, or null. ELECTRON_OVERRIDE_DIST_PATH names a folder that holds it. */
+/** Returns null if Electron is not installed. ELECTRON_OVERRIDE_DIST_PATH overrides the folder. */
 export function findElectron(env: NodeJS.ProcessEnv = process.env): string | null {
   const name = executables[process.platform] ?? 'electron'
   const folder = env.ELECTRON_OVERRIDE_DIST_PATH ?? downloaded()
   return folder !== null && existsSync(join(folder, name)) ? join(folder, name) : null
 }
 
-/** As `findElectron`, but downloads it when it is missing. Null when it cannot be had (refused, or not within five minutes). */
+/** Downloads Electron if it is missing. Returns null if the download fails or takes over five minutes. */
 export async function obtainElectron(): Promise<string | null> {
   const here = findElectron()
   const home = electronPackage()
@@ -30,7 +30,7 @@ export async function obtainElectron(): Promise<string | null> {
   return findElectron()
 }
 
-/** The folder of the npm package `electron`: in this repository, or installed beside Swarmdeck. */
+/** The folder of the `electron` npm package, either in this repository or installed next to Swarmdeck. */
 export function electronPackage(): string | null {
   try {
     return dirname(createRequire(import.meta.url).resolve('electron/package.json'))
@@ -39,7 +39,7 @@ export function electronPackage(): string | null {
   }
 }
 
-/** A download that broke off leaves a dist folder without these two files. */
+/** An interrupted download leaves a dist folder without the two marker files. */
 function downloaded(): string | null {
   const home = electronPackage()
   if (home === null) return null

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
-// The command `swarmdeck`, and what `npm start` and `npm run serve` run: the window where Electron is here, else the page
-// in the browser. Only the browser host needs a new Node: what is imported here must not need one.
+// Entry point for `swarmdeck`, `npm start` and `npm run serve`. Opens a window if Electron is available, and
+// falls back to the browser. Static imports here must work on old Node versions: only the browser host needs
+// a recent one.
 import { resolve } from 'node:path'
 import { endWithParent, runInstead } from '../main/core/platform/endWithParent.mjs'
 import { version } from '../main/core/version.ts'
@@ -10,7 +11,7 @@ import { electronPackage, obtainElectron } from './electronBinary.ts'
 import { obtainNode } from './ownNode.ts'
 import { service } from './service.ts'
 
-/** The first Node whose SQLite waits for another program that writes. */
+/** The first Node version whose SQLite module supports a busy timeout. */
 const oldestNode = [22, 16] as const
 
 endWithParent()
@@ -21,7 +22,7 @@ else if (command.kind === 'serve') await serve(command.args)
 else if (command.kind === 'service') {
   const { args } = command
   await onFittingNode(['service', ...args], async () => {
-    // This file, once it is built.
+    // cli.js is the built version of this file.
     process.exitCode = await service(args, resolve(import.meta.dirname, 'cli.js'))
   })
 } else if (command.kind === 'refused') {
@@ -35,13 +36,13 @@ else if (command.kind === 'service') {
   }
 }
 
-/** Resolves when the window is closed, with the process's exit code set; or to the reason why there is none. */
+/** Sets the exit code and resolves to null when the window closes, or to the reason it could not open. */
 async function openWindow(args: readonly string[]): Promise<string | null> {
   const electron = await obtainElectron()
   if (electron === null) return whyNoElectron()
   const obstacle = desktopObstacle(electron, args)
   if (obstacle !== null) return obstacle
-  // Where this variable is set, Electron would be a plain Node.
+  // This variable would make Electron run as plain Node.
   const { ELECTRON_RUN_AS_NODE: _, ...env } = process.env
   let lastWords = ''
   const ended = await runInstead(electron, [resolve(import.meta.dirname, '../..'), ...args], {
@@ -60,13 +61,14 @@ async function openWindow(args: readonly string[]): Promise<string | null> {
 
 function whyNoElectron(): string {
   const given = process.env.ELECTRON_OVERRIDE_DIST_PATH
-  if (given !== undefined) return `ELECTRON_OVERRIDE_DIST_PATH is ${given}, and there is no Electron in it.`
+  if (given !== undefined)
+    return `ELECTRON_OVERRIDE_DIST_PATH is set to ${given}, but that folder does not contain Electron.`
   return electronPackage() === null
     ? 'Electron, which shows the window, is not installed (npm install -g electron).'
-    : 'Electron could not be downloaded (ELECTRON_OVERRIDE_DIST_PATH=<folder of its executable> names one that is here).'
+    : 'Electron could not be downloaded. To use a local copy, set ELECTRON_OVERRIDE_DIST_PATH to the folder of its executable.'
 }
 
-/** Runs the browser host in this very process, so that its signals, exit code and stdout are the command's own. */
+/** Runs the browser host in this process, so that it shares the command's signals, exit code and stdout. */
 async function serve(args: readonly string[]): Promise<void> {
   process.exitCode = undefined
   await onFittingNode(['serve', ...args], async () => {
@@ -76,11 +78,11 @@ async function serve(args: readonly string[]): Promise<void> {
   })
 }
 
-/** On a Node that is too old, a child stands in for this process. */
+/** If this Node is too old, reruns the command in a child process with a newer one. */
 async function onFittingNode(args: readonly string[], work: () => Promise<void>): Promise<void> {
   if (!nodeIsTooOld()) return work()
   const node = await obtainNode(
-    `Swarmdeck needs Node.js ${oldestNode.join('.')} or newer, this is ${process.versions.node}`,
+    `Swarmdeck needs Node.js ${oldestNode.join('.')} or newer, but this is ${process.versions.node}`,
   )
   process.exitCode = node === null ? 1 : await runInstead(node, [process.argv[1] ?? '', ...args])
 }
@@ -90,7 +92,7 @@ function nodeIsTooOld(): boolean {
   return major < oldestNode[0] || (major === oldestNode[0] && minor < oldestNode[1])
 }
 
-/** Node 22 says at every start that its SQLite is experimental. */
+/** Node 22 warns on every start that SQLite is experimental. */
 function hideExperimentalWarnings(): void {
   const printers = process.listeners('warning')
   process.removeAllListeners('warning')

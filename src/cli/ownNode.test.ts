@@ -8,7 +8,7 @@ let folder = ''
 beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'swarmdeck-node-'))))
 afterEach(() => rmSync(folder, { recursive: true }))
 
-/** With a program `npm` of these lines; `$3` is the folder to install into. */
+/** Uses a fake `npm` script made of these lines. `$3` is the install folder. */
 function obtainBy(...npm: readonly string[]) {
   writeFileSync(join(folder, 'npm'), ['#!/bin/sh', ...npm].join('\n'))
   chmodSync(join(folder, 'npm'), 0o755)
@@ -19,14 +19,17 @@ function obtainBy(...npm: readonly string[]) {
   })
 }
 
-it.runIf(process.platform === 'linux')('fetches a fitting Node once, and nothing half', async () => {
-  const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
-  expect(await obtainBy('exit 1')).toBeNull()
-  expect(said).toHaveBeenLastCalledWith(expect.stringContaining('Try again online'))
-  expect(readdirSync(join(folder, 'swarmdeck'))).toEqual([])
+it.runIf(process.platform === 'linux')(
+  'downloads Node once, and leaves nothing behind after a failure',
+  async () => {
+    const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+    expect(await obtainBy('exit 1')).toBeNull()
+    expect(said).toHaveBeenLastCalledWith(expect.stringContaining('Check your connection'))
+    expect(readdirSync(join(folder, 'swarmdeck'))).toEqual([])
 
-  const bin = `node_modules/node-linux-${process.arch}/bin`
-  const node = await obtainBy(`mkdir -p $3/${bin} && touch $3/${bin}/node`)
-  expect(existsSync(node ?? '')).toBe(true)
-  expect(await obtainBy('exit 1')).toBe(node)
-})
+    const bin = `node_modules/node-linux-${process.arch}/bin`
+    const node = await obtainBy(`mkdir -p $3/${bin} && touch $3/${bin}/node`)
+    expect(existsSync(node ?? '')).toBe(true)
+    expect(await obtainBy('exit 1')).toBe(node)
+  },
+)

@@ -1,4 +1,4 @@
-// The Node.js that Swarmdeck runs on where the system's own is too old, as on Debian 13 and Ubuntu 24.04: npm fetches it once.
+// Downloads a newer Node.js through npm if the system's is too old, as on Debian 13 and Ubuntu 24.04.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -6,14 +6,14 @@ import nodePackages from '../../scripts/node/package.json' with { type: 'json' }
 import { runInstead } from '../main/core/platform/endWithParent.mjs'
 import { errorMessage } from '../shared/util/errorMessage.ts'
 
-/** The npm packages that hold Node's binary, with their versions. They exist for Linux only. */
+/** The npm packages that contain the Node binary, and their versions. They exist only for Linux. */
 const packages: Readonly<Record<string, string>> = nodePackages.optionalDependencies
 
-/** The path of its executable, fetched into the user's cache where it isn't there. Null, with the reason printed, where it can't be had. */
+/** Returns the cached executable, downloading it if needed. On failure, prints the reason and returns null. */
 export async function obtainNode(need: string, env: NodeJS.ProcessEnv = process.env): Promise<string | null> {
   const name = `node-${process.platform}-${process.arch}`
   const version = packages[name]
-  if (version === undefined) return refuse(`${need}: install one from https://nodejs.org.`)
+  if (version === undefined) return refuse(`${need}. Install a newer version from https://nodejs.org.`)
   const cache = join(env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'swarmdeck')
   const folder = join(cache, `node-${version}`)
   const executable = join(folder, 'node_modules', name, 'bin', 'node')
@@ -23,21 +23,21 @@ export async function obtainNode(need: string, env: NodeJS.ProcessEnv = process.
   let fresh = ''
   try {
     mkdirSync(cache, { recursive: true })
-    // Renamed when it is whole: a fetch that breaks off leaves nothing that looks complete, and two at once don't mix.
+    // Download to a temporary folder and rename it, so interrupted or concurrent downloads cannot corrupt it.
     fresh = mkdtempSync(join(cache, 'fetching-'))
     const quietly = ['--no-package-lock', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=silent']
     const args = ['install', '--prefix', fresh, ...quietly, `${name}@${version}`]
     const code = await runInstead('npm', args, { cwd: fresh, env, stdio: 'ignore' })
     if (code !== 0)
       return refuse(
-        'npm could not fetch it. Try again online, or install a newer Node.js from https://nodejs.org.',
+        'npm could not download Node.js. Check your connection and try again, or install a newer version from https://nodejs.org.',
       )
     if (!existsSync(executable)) renameSync(fresh, folder)
     return executable
   } catch (error) {
-    // No npm, or a cache that cannot be written.
+    // npm is missing, or the cache is not writable.
     const why = errorMessage(error)
-    return refuse(`It could not be fetched (${why}). Install a newer Node.js from https://nodejs.org.`)
+    return refuse(`Could not download Node.js (${why}). Install a newer version from https://nodejs.org.`)
   } finally {
     if (fresh !== '') rmSync(fresh, { recursive: true, force: true })
   }

@@ -1,4 +1,4 @@
-// What `swarmdeck service install` does, by what is there; that systemd takes the unit was tried on a booted machine.
+// Checks the steps that `swarmdeck service install` generates. The unit was tried separately with real systemd.
 import { expect, it } from 'vitest'
 import { isWindows } from '../testing/platform/platformFixture.ts'
 import { asScript, installSteps, type Machine } from './service.ts'
@@ -13,7 +13,7 @@ const machine: Machine = {
 const script = (part: Partial<Machine> = {}) =>
   asScript(installSteps({ port: 7780, user: 'swarmdeck' }, { ...machine, ...part }))
 
-it('runs the program where it was installed, with an account that may use Docker', () => {
+it('runs Swarmdeck from its install location, as an account with Docker access', () => {
   expect(script()).toMatchInlineSnapshot(`
     "useradd --system --user-group --home-dir /var/lib/swarmdeck --shell /bin/sh --groups docker swarmdeck
     cat > /etc/systemd/system/swarmdeck.service <<'END'
@@ -48,12 +48,12 @@ it('runs the program where it was installed, with an account that may use Docker
   `)
 })
 
-it('does not name the docker group on a machine without it', () => {
+it('omits the docker group if it does not exist', () => {
   expect(script({ hasGroup: () => false })).not.toMatch(/groups[ =]docker/i)
 })
 
 it.skipIf(isWindows)(
-  'copies a program that the account cannot read, or whose path systemd would not, and leaves an account that is there alone',
+  'copies Swarmdeck if its path is unreadable or unsafe for systemd, and keeps an existing account',
   () => {
     const home = { node: '/home/ana/my node/bin/node', script: '/home/ana/sw/out/main/cli.js' }
     const said = script({

@@ -1,5 +1,5 @@
-// `swarmdeck service`: the browser host as a systemd service of this machine. Each command that changes something is a step, which
-// `--dry-run` prints in place of running it.
+// `swarmdeck service` installs the browser host as a systemd service. Every change is modeled as a step, so
+// that `--dry-run` can print it instead of running it.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { hostname, userInfo } from 'node:os'
@@ -10,16 +10,16 @@ import { forwardCommand } from '../main/core/platform/openInBrowser.ts'
 import { shellLine } from '../shared/text/shellQuote.ts'
 import { waitUntil } from '../main/core/jobs/waitUntil.ts'
 
-export const usage = `Usage: swarmdeck service install [options]   run Swarmdeck always on this machine, as a systemd service
-       swarmdeck service status              whether it runs, and since when
-       swarmdeck service uninstall           end it; its data stay
+export const usage = `Usage: swarmdeck service install [options]   install and start Swarmdeck as a systemd service
+       swarmdeck service status              show whether it is running, and since when
+       swarmdeck service uninstall           stop and remove the service, keeping its data
   --port N      port on 127.0.0.1 (7780)
-  --user NAME   account that it runs as, created if missing (swarmdeck)
+  --user NAME   account to run as, created if missing (swarmdeck)
   --dry-run     only print what it would do
-  --help        show this`
+  --help        show this help`
 
 const unitFile = '/etc/systemd/system/swarmdeck.service'
-/** What the service may not read where it was installed, as in a home folder, is copied here. */
+/** Swarmdeck is copied here if the service cannot read it in place, for example in a home folder. */
 const ownFolder = '/usr/local/lib/swarmdeck'
 const state = '/var/lib/swarmdeck'
 const tokenFile = join(state, 'token')
@@ -27,23 +27,21 @@ const readyMs = 30_000
 
 export type Step = readonly [string, ...string[]] | { readonly file: string; readonly text: string }
 
-/** What is known of this machine before anything is changed. */
 export interface Machine {
-  /** Absolute: Node's executable, and the script that is this program. */
+  /** Absolute paths of the Node executable and of Swarmdeck's CLI script. */
   readonly node: string
   readonly script: string
   readonly hasAccount: (name: string) => boolean
   readonly hasGroup: (name: string) => boolean
-  /** Whether all accounts may read it. */
   readonly isPublic: (path: string) => boolean
 }
 
-/** All that an installation takes, in order. Running it again brings another version, port or account. */
+/** The steps can be run again to change the version, port or account. */
 export function installSteps({ port, user }: { port: number; user: string }, machine: Machine): Step[] {
   const { node, script } = machine
-  // `out` holds the whole program.
+  // The `out` folder contains the whole application.
   const program = resolve(dirname(script), '..')
-  // Systemd would read other characters its own way.
+  // systemd gives other characters a special meaning.
   const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && machine.isPublic(path))
   const hasDockerGroup = machine.hasGroup('docker')
   const [runsNode, runsScript] = isCopied
@@ -61,7 +59,7 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
             state,
             '--shell',
             '/bin/sh',
-            // Whoever is in it uses the Docker engine of this machine.
+            // Membership in this group grants access to the local Docker Engine.
             ...(hasDockerGroup ? ['--groups', 'docker'] : []),
             user,
           ],
@@ -80,7 +78,7 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
     ['systemctl', 'daemon-reload'],
     ['systemctl', 'enable', 'swarmdeck.service'],
     ['systemctl', 'restart', 'swarmdeck.service'],
-    // The key with which it logs in to other machines. Without ssh-keygen, there is none.
+    // Creates the SSH key for connecting to other servers. Skipped if ssh-keygen is missing.
     [
       'runuser',
       '-u',
@@ -134,13 +132,12 @@ TimeoutStopSec=${SHUTDOWN_TIMEOUT_MS / 1000 + 30}
 WantedBy=multi-user.target
 `
 
-/** As lines for a shell. */
 export const asScript = (steps: readonly Step[]): string =>
   steps
     .map((step) => ('file' in step ? `cat > ${step.file} <<'END'\n${step.text}END` : shellLine(step)))
     .join('\n')
 
-/** @param script this program @returns the exit code */
+/** `script` is the path of Swarmdeck's CLI script. Returns the exit code. */
 export async function service(args: readonly string[], script: string): Promise<number> {
   let read: ReturnType<typeof readOptions>
   try {
@@ -163,13 +160,13 @@ export async function service(args: readonly string[], script: string): Promise<
   }
   if (!existsSync('/run/systemd/system')) {
     console.error(
-      `swarmdeck: this machine does not run systemd. Start \`swarmdeck serve\` with its own service manager; \`swarmdeck service install --dry-run\` shows the options to give.`,
+      `swarmdeck: this computer does not use systemd. Run \`swarmdeck serve\` with your service manager instead. To see the options to use, run \`swarmdeck service install --dry-run\`.`,
     )
     return 1
   }
   if (verb === 'status') return status()
   if (process.getuid?.() !== 0) {
-    // Root may not find either by name.
+    // Use absolute paths, because Node and Swarmdeck may not be on root's PATH.
     const line = shellLine(['sudo', process.execPath, realpathSync(script), 'service', ...args])
     console.error(`swarmdeck: this needs root. Run:\n  ${line}`)
     return 1
@@ -181,7 +178,7 @@ export async function service(args: readonly string[], script: string): Promise<
   for (const step of steps) if (!take(step)) return 1
   if (verb === 'uninstall') {
     console.log(
-      `Swarmdeck no longer runs here. Its data are still in ${state}; to delete them as well:\n  sudo rm -r ${state}`,
+      `The Swarmdeck service was removed. Its data is still in ${state}. To delete it:\n  sudo rm -r ${state}`,
     )
     return 0
   }
@@ -208,7 +205,7 @@ function readOptions(args: readonly string[]) {
   const options = { port, user: values.user, isDryRun: values['dry-run'] }
   if (values.help) return { ...options, verb: 'help' as const }
   if ((verb !== 'install' && verb !== 'status' && verb !== 'uninstall') || rest.length > 0)
-    throw new Error('Say install, status or uninstall.')
+    throw new Error('Specify install, status or uninstall.')
   return { ...options, verb }
 }
 
@@ -220,7 +217,7 @@ const machineWith = (script: string): Machine => ({
   isPublic,
 })
 
-/** Also from a directory service, which the files do not have. */
+/** `getent` also finds entries from a directory service, which are not in the files. */
 const has = (file: '/etc/passwd' | '/etc/group', name: string): boolean =>
   spawnSync('getent', [file.slice(5), name]).status === 0 ||
   readFileSync(file, 'utf8')
@@ -236,7 +233,7 @@ export function isPublic(path: string): boolean {
   }
 }
 
-/** Takes one; says why not where it fails. */
+/** Prints the error and returns false if the step fails. */
 function take(step: Step): boolean {
   if ('file' in step) {
     mkdirSync(dirname(step.file), { recursive: true })
@@ -247,7 +244,7 @@ function take(step: Step): boolean {
   const { status, stderr, error } = spawnSync(command, args, { encoding: 'utf8' })
   if (status === 0) return true
   const why = error === undefined ? stderr.trim() : error.message
-  console.error(`swarmdeck: this failed:\n  ${shellLine(step)}\n${why}`)
+  console.error(`swarmdeck: this command failed:\n  ${shellLine(step)}\n${why}`)
   return false
 }
 
@@ -260,26 +257,28 @@ async function tellHowToReach({ port, user }: { port: number; user: string }): P
     timeoutMs: readyMs,
   })
   if (!isReady) {
-    console.error('swarmdeck: the service was started, but does not answer. Its last words:')
+    console.error('swarmdeck: the service started but is not responding. Its last log lines:')
     spawnSync('journalctl', ['-u', 'swarmdeck.service', '-n', '10', '--no-pager', '-o', 'cat'], {
       stdio: ['ignore', 2, 2],
     })
     return 1
   }
   const token = process.stdout.isTTY ? `#token=${readFileSync(tokenFile, 'utf8').trim()}` : ''
-  console.log(`Swarmdeck runs at ${address}${token}, also after a restart of this machine.`)
+  console.log(`Swarmdeck is running at ${address}${token} and will start automatically at boot.`)
   if (token === '') console.log(`Its token is in ${tokenFile}.`)
   const login = process.env['SUDO_USER'] ?? userInfo().username
   const here = { user: login, env: process.env, platform: process.platform, name: hostname() }
   const forward = forwardCommand(new URL(address), here)
-  if (forward !== null) console.log(`To open it on your own machine, run this there first:\n  ${forward}`)
+  if (forward !== null) console.log(`To open it from your own computer, run this there first:\n  ${forward}`)
   const key = spawnSync('sh', ['-c', `cat ~${user}/.ssh/id_ed25519.pub`], { encoding: 'utf8' }).stdout.trim()
   if (key !== '')
-    console.log(`To let it in on other machines, add its SSH key to ~/.ssh/authorized_keys there:\n  ${key}`)
+    console.log(
+      `To give it access to other servers, add its SSH key to ~/.ssh/authorized_keys there:\n  ${key}`,
+    )
   return 0
 }
 
-/** Whether it is this very service: the port may be another program's. */
+/** Sends an authenticated request, because another program could be listening on the port. */
 async function answers(address: string): Promise<boolean> {
   try {
     const authorization = `Bearer ${readFileSync(tokenFile, 'utf8').trim()}`
@@ -309,12 +308,12 @@ function status(): number {
   const port = /--port (\d+)/.exec(facts.get('ExecStart') ?? '')?.[1] ?? ''
   if (facts.get('ActiveState') === 'active') {
     console.log(
-      `Swarmdeck runs at http://127.0.0.1:${port}/ since ${facts.get('ActiveEnterTimestamp') ?? ''}.`,
+      `Swarmdeck has been running at http://127.0.0.1:${port}/ since ${facts.get('ActiveEnterTimestamp') ?? ''}.`,
     )
     return 0
   }
   console.log(
-    `Swarmdeck does not run (${facts.get('ActiveState') ?? ''}, ${facts.get('SubState') ?? ''}). See: journalctl -u swarmdeck`,
+    `Swarmdeck is not running (${facts.get('ActiveState') ?? ''}, ${facts.get('SubState') ?? ''}). See: journalctl -u swarmdeck`,
   )
   return 3
 }

@@ -1,4 +1,4 @@
-// The whole bridge between a page and the program: it passes frames and knows nothing of what they say.
+// The only bridge between a page and the main process. It forwards frames without interpreting them.
 import { contextBridge, ipcRenderer, type IpcRendererEvent } from 'electron'
 
 type Listener = (session: string, text: string) => void

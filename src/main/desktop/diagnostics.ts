@@ -42,7 +42,7 @@ function formatLogLine(line: string): string[] {
     const cause = code ?? error?.code ?? error?.name
     return [`${at} ${level} ${message}${cause === undefined ? '' : ` (${cause})`}`]
   } catch {
-    // The line was cut off by a crash or a full disk.
+    // The line was truncated by a crash or a full disk.
     return []
   }
 }

@@ -1,5 +1,5 @@
-// The main process's end of a window's IPC transport. The page sends a session ID with each frame. A new ID (after a reload, or
-// after its wire was closed) starts a new wire.
+// The main process's end of a window's IPC transport. The page sends a session ID with each frame. A new ID
+// (after a reload, or after its transport was closed) starts a new transport.
 import { ipcMain, type IpcMainEvent, type WebContents } from 'electron'
 import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
 import type { Log } from '../core/deps.ts'
@@ -11,7 +11,7 @@ const CLOSED_CHANNEL = 'swarmdeck:closed'
 interface Session {
   readonly id: string
   readonly listeners: WireListeners
-  /** Resolves once the wire is served. The page can load faster than the application. */
+  /** Resolves once the transport is served. The page can load faster than the application. */
   readonly served: Promise<void>
 }
 
@@ -54,7 +54,7 @@ export function acceptIpcWires(contents: WebContents, serve: (wire: Wire) => Pro
     if (typeof id !== 'string' || typeof frame !== 'string') {
       return log('warn', 'Refused an IPC frame that is not text')
     }
-    // The frame was in flight when its wire closed. Repeat the notice in case the page missed it.
+    // The frame was in flight when its transport closed. Repeat the notice in case the page missed it.
     if (id === closedId) return send(CLOSED_CHANNEL, id, 'closed')
     const { listeners, served } = session?.id === id ? session : open(id)
     void served.then(() => listeners.emitMessage(frame))

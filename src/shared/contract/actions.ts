@@ -1,4 +1,4 @@
-// Changing the cluster: look first, run, follow.
+// Previewing, running and tracking changes to a cluster.
 import { z } from 'zod'
 import { maySee, type Access } from '../access/access.ts'
 import { action, needOf, partsOf } from '../actions/index.ts'
@@ -13,22 +13,22 @@ const operationFor = (full: Operation, access: Access): Operation =>
   mayOpenTaskTerminal(access) ? full : withoutCommandOutput(full)
 
 export const actionsContract = {
-  /** What would happen, computed from the live state; changes nothing. */
+  /** Computes the effects of an action from the live state, without changing anything. */
   preview: query(onConnection.extend({ action }), actionPreview, {
     needs: (input) => ({ ...needOf([input.action]), role: 'viewer' }),
     stacks: { about: (input) => partsOf([input.action]), toChange: true },
   }),
-  /** Resolves when the engine has accepted (or refused); the operation goes on to convergence. */
+  /** Resolves once Docker accepts or rejects the change. The operation continues until the cluster converges. */
   run: command(onConnection.extend({ action }), operation, {
     needs: (input) => needOf([input.action]),
     stacks: { about: (input) => partsOf([input.action]) },
   }),
-  /** Stops following; what the engine was told goes on there. */
+  /** Stops tracking an operation. Changes that Docker has already accepted continue. */
   detach: command(z.object({ operationId: z.string() }), operation, {
     needs: ({ operationId }, find) => find('operation', [operationId]),
     stacks: { about: ({ operationId }) => parts('operation', operationId) },
   }),
-  /** Drops ended operations from the tray. */
+  /** Removes finished operations from the tray. */
   clear: command(z.object({ operationIds: z.array(z.string()) }), z.void(), {
     needs: ({ operationIds }, find) => find('operation', operationIds),
     stacks: { about: ({ operationIds }) => parts('operation', ...operationIds) },
@@ -38,7 +38,7 @@ export const actionsContract = {
     show: operationFor,
     stacks: { about: ({ operationId }) => parts('operation', operationId) },
   }),
-  /** All operations of this run of the program, then each as it changes. Merged by id. */
+  /** Emits all operations since Swarmdeck started, then each change. Merge the items by ID. */
   watch: stream(
     'coalesced',
     z.void(),

@@ -1,4 +1,4 @@
-// Alerts: one set of rules and channels for all clusters, watched by one program at a time.
+// All clusters share one set of alert rules and channels. Only one Swarmdeck process evaluates them at a time.
 import { z } from 'zod'
 import { maySee } from '../access/access.ts'
 import {
@@ -16,14 +16,14 @@ import { command, query, stream } from './define.ts'
 import { parts } from '../access/stackParts.ts'
 
 export const alertsContract = {
-  /** Those of a cluster that last, and the latest that ended; newest first. Again with each change. */
+  /** A cluster's open and recently resolved alerts, newest first. Emits on every change. */
   watch: stream('latest', onConnection, z.array(alert), {
-    // Alerts about Swarmdeck itself name hosts that a token for some clusters cannot otherwise see, and it cannot mute them.
+    // Alerts about Swarmdeck itself name hosts that a cluster-scoped token must not see, and it cannot mute them.
     show: (all, access) => all.filter(({ connectionId }) => maySee(access, connectionId)),
     stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, alerted(each))) },
   }),
   /**
-   * What began or ended on any cluster but the demo from now on, in words for a notification.
+   * Notification text for alerts that open or resolve from now on, on any cluster except the demo.
    * `connectionId` is null for notices about this computer or Swarmdeck itself.
    */
   news: stream(
@@ -34,23 +34,23 @@ export const alertsContract = {
   rules: query(z.void(), z.object({ rules: z.array(alertRule), channels: z.array(alertChannel) }), {
     clusters: 'none',
   }),
-  /** How often it would have fired, saved or not. */
+  /** How often a rule would have fired. The rule does not have to be saved. */
   preview: query(onConnection.extend({ rule: alertRule }), rulePreview),
-  /** Adds it, or puts it in the place of the one with its id. */
+  /** Creates a rule, or replaces the rule with the same ID. */
   saveRule: command(alertRule, z.void()),
   removeRule: command(z.object({ id: z.string() }), z.void()),
   addChannel: command(channelDraft, alertChannel, { role: 'admin' }),
-  /** It keeps its place in the rules, unless others are given. Errors: `engine.notFound` */
+  /** The channel stays assigned to its rules unless `to.rules` is set. Errors: `engine.notFound` */
   changeChannel: command(z.object({ id: z.string(), to: channelChange }), z.void(), { role: 'admin' }),
-  /** Rules no longer tell it. */
+  /** Also removes the channel from all rules. */
   removeChannel: command(z.object({ id: z.string() }), z.void(), { role: 'admin' }),
-  /** Null: it is told at any time. */
+  /** Null turns quiet hours off. */
   setQuietHours: command(z.object({ id: z.string(), quiet: quietHours.nullable() }), z.void(), {
     role: 'admin',
   }),
-  /** Sends a message that says it is a test. @returns what was answered. Errors: `alert.undelivered` */
+  /** Sends a test message and returns the response. Errors: `alert.undelivered` */
   testChannel: command(z.object({ id: z.string() }), z.object({ detail: z.string() })),
-  /** Null ends it. */
+  /** Pass `until: null` to unmute. */
   mute: command(z.object({ ids: z.array(z.number().int()), until: z.iso.datetime().nullable() }), z.void(), {
     needs: ({ ids }, find) => find('alert', ids),
     stacks: { about: ({ ids }) => parts('alert', ...ids.map(String)) },

@@ -1,4 +1,4 @@
-// The desktop's always-on host: reached over SSH, where Swarmdeck runs as a service.
+// The desktop app's always-on host: a server that runs Swarmdeck as a service and is reached over SSH.
 import { z } from 'zod'
 import {
   alwaysOnHost,
@@ -16,19 +16,22 @@ import { command, query, stream } from './define.ts'
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const alwaysOnContract = {
-  /** Null where none is chosen. Asks it whether it runs. */
+  /** Also checks whether the host is running. Null if no host is configured. */
   get: query(z.void(), alwaysOnHost.nullable(), admin),
-  /** Reaches it first. Errors: `ssh.*`, `host.*`, `port.closed` where the service does not run. */
+  /** Tests the connection first. Errors: `ssh.*`, `host.*`, `port.closed` if the service is not running. */
   attach: command(z.object({ endpoint }), alwaysOnHost, admin),
-  /** What runs there goes on. */
+  /** The host keeps running. */
   detach: command(z.void(), z.void(), admin),
-  /** A wire to it, for pages that show it; ends when the link does. Errors: as `attach`, `host.otherVersion`; `engine.notFound` where another is chosen. */
+  /**
+   * Opens a transport to the host for the pages that display it. Ends when the connection closes.
+   * Errors: same as `attach`, `host.otherVersion`, `engine.notFound` if a different host is configured.
+   */
   wire: stream('lossless', z.object({ name: z.string() }), relayed, admin),
-  /** Sends one frame over that wire. Errors: `rpc.disconnected` */
+  /** Sends one frame over that transport. Errors: `rpc.disconnected` */
   send: command(z.object({ id: z.string(), frame: z.string() }), z.void(), admin),
-  /** Opens its own pages, which fit its version, in the browser of this machine. Errors: as `attach`. */
+  /** Opens the host's own UI, which matches its version, in the local browser. Errors: same as `attach`. */
   open: command(z.void(), z.void(), admin),
-  /** What moving each cluster would do. Changes nothing. Errors: as `attach`. */
+  /** Previews moving each cluster to the host. Errors: same as `attach`. */
   plan: query(z.void(), z.array(alwaysOnMove), admin),
   /** On the host: digests of its secret URLs, so that a move can recognize them without reading them. */
   urlDigests: query(
@@ -38,7 +41,7 @@ export const alwaysOnContract = {
   ),
   /** On the host: saves a rule under its id, with its state and runs. Errors: `connection.readOnly`, `engine.conflict` */
   takeRule: command(movedRule, z.void(), admin),
-  /** On the host: when the newest revision of each stack began. */
+  /** On the host: the start time of each stack's latest revision. */
   newestRevisions: query(
     z.object({ swarmId: z.string() }),
     z.array(z.object({ stack: z.string(), at: z.string() })),
@@ -54,7 +57,7 @@ export const alwaysOnContract = {
     z.void(),
     admin,
   ),
-  /** On the host: keeps a registry login, unless it has one for that server. */
+  /** On the host: saves registry credentials, unless it already has some for that server. */
   takeRegistryLogin: command(
     z.object({ server: registryServer, username: z.string().max(256), secret: registrySecret }),
     z.void(),

@@ -1,4 +1,4 @@
-// The program itself.
+// Information about Swarmdeck itself.
 import { z } from 'zod'
 import { role } from '../access/access.ts'
 import { query } from './define.ts'
@@ -9,39 +9,39 @@ export const appContract = {
     z.void(),
     z.object({
       version: z.string(),
-      /** Of this start. */
+      /** When this process started. */
       since: z.iso.datetime(),
       host: z.enum(['desktop', 'browser']),
       platform: z.string(),
-      /** The account that it runs as. */
+      /** The OS account that Swarmdeck runs as. */
       user: z.string(),
-      /** What whoever asks may do with the program itself, and with what all clusters share. */
+      /** The caller's role for Swarmdeck itself and for settings that all clusters share. */
       role,
-      /** False for a token that is for some stacks. */
+      /** False for a token that is limited to specific stacks. */
       hasAllStacks: z.boolean().optional(),
       dataDir: z.string(),
-      /** Whether secrets survive the end of the program; where not, why. */
+      /** Whether saved secrets survive a restart, and the reason if they do not. */
       secrets: z.object({
         persistent: z.boolean(),
         reason: z.string().nullable(),
-        /** Connections and registries whose passwords were saved unprotected: deleted, and asked for again at the next start. */
+        /** Connections and registries whose unprotected passwords were deleted and are needed at the next start. */
         deleted: z.array(z.string()).optional(),
       }),
     }),
     { clusters: 'none', stacks: ofNoStack },
   ),
   /**
-   * Which program does what goes on while nobody looks, such as recording figures: the desktop and the browser host may share a
-   * data folder, and one at a time does it.
+   * Which process runs background work, such as recording metrics. The desktop app and the browser host can
+   * share a data folder, and only one of them does this work at a time.
    */
   background: query(
     z.void(),
     z.object({
-      /** Null where none does. */
+      /** Null if no process does. */
       by: z.enum(['desktop', 'browser']).nullable(),
-      /** Whether it is this one. */
+      /** True if it is this process. */
       here: z.boolean(),
-      /** The machine where Swarmdeck runs as a service: this one (`here`), or the one that was chosen in the settings. */
+      /** The host that runs Swarmdeck as a service: this computer (`here`) or the one configured in Settings. */
       alwaysOn: z
         .object({
           name: z.string(),

@@ -1,4 +1,4 @@
-// Apps: services that are built from a Git repository. What changes them are actions.
+// Apps are services built from a Git repository. They are changed through actions.
 import { z } from 'zod'
 import {
   app,
@@ -20,36 +20,36 @@ const onApp = onConnection.extend({ app: z.string() })
 
 export const appsContract = {
   list: query(onConnection, z.array(app)),
-  /** What was last read from the repositories. */
+  /** The results of the most recent repository checks. */
   commits: query(onConnection, z.array(appCommits)),
-  /** Asks an app's repository for its newest commit now. Errors: `engine.notFound` where there is no such app. */
+  /** Checks an app's repository for its latest commit now. Errors: `engine.notFound` for an unknown app. */
   lookUp: command(onApp, appCommits),
-  /** What its repository offers to deploy. Errors: `engine.notFound` where there is no such app, `git.*`. */
+  /** The commits and refs that can be deployed. Errors: `engine.notFound` for an unknown app, `git.*`. */
   offers: query(
     onApp,
     z.object({
-      /** Of its branch, newest first. */
+      /** Commits on the app's branch, newest first. */
       commits: z.array(repositoryCommit),
       refs: repositoryRefs,
     }),
   ),
-  /** Newest first. `app`: of this one only. */
+  /** Newest first, optionally filtered by app. */
   builds: query(onConnection.extend({ app: z.string().optional() }), z.array(appBuild)),
-  /** Errors: `engine.notFound` where that build is no longer kept. */
+  /** Errors: `engine.notFound` if the build is no longer stored. */
   buildLog: query(onConnection.extend({ build: z.number().int() }), z.array(buildLine)),
-  /** Error lines in the last minute, of both versions where two run; null where a log cannot be read. */
+  /** Error log lines in the last minute for the current and canary versions. Null if a log is unreadable. */
   errors: query(onApp, z.object({ present: z.number().nullable(), next: z.number().nullable() })),
   /**
-   * One request to an address of the app, from here. `domain`: to this one of its domains, else to the first.
-   * Errors: `engine.notFound` where there is no such app, or it has no such address.
+   * Sends one request to the app from this computer. `domain` defaults to the app's first domain.
+   * Errors: `engine.notFound` if the app or the address does not exist.
    */
   ask: query(onApp.extend({ domain: z.string().optional() }), siteAnswer),
-  /** Where a domain leads, asked from here; empty: it has no record. */
+  /** Resolves a domain from this computer. The list is empty if there is no DNS record. */
   dns: query(
     onConnection.extend({ domain: domainName.min(1) }),
     z.object({ addresses: z.array(z.string()) }),
   ),
-  /** Keeps the login of the Git server that an address leads to. Errors: `input.invalid` where it takes none. */
+  /** Saves credentials for the URL's Git server. Errors: `input.invalid` if the URL cannot use credentials. */
   saveLogin: command(
     z.object({
       url: z.string(),
@@ -58,16 +58,16 @@ export const appsContract = {
     }),
     z.object({ server: z.string(), persistent: z.boolean() }),
   ),
-  /** The Git servers whose login is kept, as in `https://github.com`. */
+  /** The Git servers with saved credentials, such as `https://github.com`. */
   logins: query(z.void(), z.array(z.object({ server: z.string(), username: z.string() })), {
     clusters: 'none',
   }),
   forgetLogin: command(z.object({ server: z.string() }), z.void()),
-  /** What a repository offers to build. Errors: `git.*`. */
+  /** Lists the refs that can be built. Errors: `git.*`. */
   refs: query(z.object({ url: appSource.shape.url }), repositoryRefs, { role: 'operator', clusters: 'none' }),
   /**
-   * Clones the repository and finds out what it holds. Its files are held for an hour, for `app.deploy`.
-   * Errors: `git.*`, `input.invalid` at `type` where no app is recognized.
+   * Clones the repository and detects the app type. The files are kept for an hour, for use by `app.deploy`.
+   * Errors: `git.*`, `input.invalid` on `type` if no app is detected.
    */
   look: command(
     appSource.extend(appWishes.shape),
@@ -81,9 +81,10 @@ export const appsContract = {
     { clusters: 'none' },
   ),
   /**
-   * The plan of what `look` holds, with what the user said of it. The Dockerfile follows from that. Type and port of an app are
-   * remembered; with another version, build or start it has to keep its Dockerfile (`keepsDockerfile`).
-   * Errors: `input.invalid` where the files are gone, or at `type` where they are no such app.
+   * Builds the plan and Dockerfile from the files that `look` cloned and the user's overrides. An app remembers
+   * its type and port. To keep a custom version, build command or start command, it must store its Dockerfile
+   * (`keepsDockerfile`).
+   * Errors: `input.invalid` if the files have expired, or on `type` if they do not match that app type.
    */
   plan: query(appWishes.extend({ context: z.string() }), appPlan, { role: 'operator', clusters: 'none' }),
 }

@@ -1,4 +1,4 @@
-// Rules that run actions by themselves, by one program at a time.
+// Rules that run actions automatically. Only one Swarmdeck process runs them at a time.
 import { z } from 'zod'
 import { reference } from '../actions/describe.ts'
 import {
@@ -25,7 +25,7 @@ import { parts } from '../access/stackParts.ts'
 const byId = z.object({ id: z.string().min(1) })
 const ofRule: Needs<typeof byId> = { needs: ({ id }, find) => find('rule', [id]) }
 
-/** Without defaults: what is left out stays as it is. */
+/** Has no defaults, so omitted fields stay unchanged. */
 const ruleChange = automationDraft
   .pick({ name: true, on: true, when: true, actions: true })
   .extend({ overlap: automationDraft.shape.overlap.unwrap() })
@@ -46,14 +46,14 @@ const visibleRule = (rule: AutomationState, access: Access): AutomationState => 
 })
 
 export const automationContract = {
-  /** The rules of a cluster by name, and the latest runs: of all, or of the rule `runsOf`. Again with each change. */
+  /** A cluster's rules, sorted by name, and the latest runs (of rule `runsOf`, if set). Emits on every change. */
   watch: stream(
     'latest',
     onConnection.extend({ runsOf: z.string().optional() }),
     z.object({
       rules: z.array(automationState),
       runs: z.array(automationRun),
-      /** Whether labels of services make rules. */
+      /** Whether rules are created from service labels. */
       followsLabels: z.boolean(),
     }),
     {
@@ -96,7 +96,7 @@ export const automationContract = {
   ),
   /** Rules for services with `swarm.cronjob.*` labels that have none yet. `timeZone` applies if swarm-cronjob sets none. */
   cronjobProposals: query(onConnection.extend({ timeZone: z.string().max(100) }), cronjobProposals),
-  /** What was typed, as in `weekdays at 8`, or cron, and its next times. Errors: `input.invalid` */
+  /** Parses cron or text such as `weekdays at 8`, and returns the next run times. Errors: `input.invalid` */
   readSchedule: query(
     z.object({ schedule: z.string().max(200), timeZone: z.string().max(100) }),
     schedule.extend({ next: z.array(z.iso.datetime()) }),

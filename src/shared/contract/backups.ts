@@ -1,4 +1,4 @@
-// Backups of volumes and databases, and where they are kept. What makes, tests, restores and removes them are actions.
+// Volume and database backups, and their destinations. Actions create, test, restore and remove backups.
 import { z } from 'zod'
 import { backUpData } from '../actions/backups.ts'
 import { reference } from '../actions/describe.ts'
@@ -8,13 +8,13 @@ import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 
-/** They are those of all clusters, and may lie in any folder of the machine with Swarmdeck. */
+/** Destinations are shared by all clusters and can point to any folder on the Swarmdeck host. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const backupsContract = {
   /**
-   * Begins with the copies that were last seen, then asks every node for its data and every destination for its copies, once;
-   * the whole again with each answer, and ends.
+   * Emits the cached list of backups first, then queries every node and destination once. Emits the full result
+   * after each response, then ends.
    */
   read: stream('latest', onConnection, backupsReading),
   /** The newest usable backup of each volume and database, from the last listing of the destinations. Contacts no server. */
@@ -33,13 +33,16 @@ export const backupsContract = {
    * Errors: `backup.notFound`, `connection.readOnly`, those of a destination.
    */
   acceptSize: command(onConnection.extend({ dataId: z.string().min(1).max(2000) }), z.void()),
-  /** For viewers and for tokens of some clusters, addresses and logins are replaced with `hidden`. All clusters share the destinations, except that the demo has its own. */
+  /**
+   * All clusters share the destinations, except that the demo has its own. For viewers and cluster-scoped
+   * tokens, addresses and credentials are replaced with `hidden`.
+   */
   destinations: query(onConnection.partial().optional(), z.array(destinationState), { clusters: 'none' }),
   /**
-   * Writes, reads and removes a small file there, then saves it. Secrets that are left out stay.
-   * Errors: `input.invalid` at the field that is wrong (also for a passphrase that opens no existing backup), `object.name`, `ssh.*`.
+   * Tests the destination by writing, reading and deleting a small file, then saves it. Omitted secrets are kept.
+   * Errors: `input.invalid` (also if the passphrase decrypts no existing backup), `object.name`, `ssh.*`.
    */
   saveDestination: command(destinationDraft.extend({ isNew: z.boolean() }), backupDestination, admin),
-  /** Its copies stay where they are. Errors: `object.inUse` where a rule backs up to it. */
+  /** Does not delete the backups. Errors: `object.inUse` if a rule uses the destination. */
   removeDestination: command(z.object({ name: destinationName }), z.void(), admin),
 }

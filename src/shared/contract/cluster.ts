@@ -8,19 +8,19 @@ import { fromOwnPicture, ofNoStack } from './forStacks.ts'
 
 export const onConnection = z.object({ connectionId: z.string().min(1) })
 
-/** Only what happened to the service, node or other object of this name. */
+/** Filters events by the name of a service, node or other object. */
 const named = z.string().min(1).optional()
 
 export const clusterContract = {
   info: query(onConnection, clusterInfo, { stacks: ofNoStack }),
   health: query(onConnection, clusterHealth, { stacks: fromOwnPicture }),
-  /** What depends on one node alone, computed from the live picture. */
+  /** Single points of failure, computed from the live state. */
   singlePoints: query(onConnection, z.array(singlePoint)),
   statistics: query(onConnection, clusterStatistics, { stacks: fromOwnPicture }),
-  /** The live picture: nodes, services, tasks, networks. Connects if nobody did yet; never ends by itself. */
+  /** Streams nodes, services, tasks and networks until it is canceled. Connects first if necessary. */
   watch: stream('coalesced', onConnection, clusterChange, { stacks: fromOwnPicture }),
   networks: query(onConnection, z.array(network), { stacks: fromOwnPicture }),
-  /** What happened in the swarm, oldest first: what was recorded, and what the engine still knew. */
+  /** Recorded events plus those still in Docker's event history, oldest first. */
   events: query(
     onConnection.extend({
       name: named,
@@ -30,7 +30,7 @@ export const clusterContract = {
     z.array(swarmEvent),
     { stacks: fromOwnPicture },
   ),
-  /** The past ones, then each as it happens; exits in a row again with each, under the same id. */
+  /** Emits past events, then live ones. Consecutive exits are emitted as updates to one event ID. */
   watchEvents: stream(
     'lossless',
     onConnection.extend({ name: named, limit: z.number().int().min(0).max(1000).default(300) }),

@@ -1,4 +1,4 @@
-// Configs, read; what changes them are actions.
+// Read access to configs. They are changed through actions.
 import { z } from 'zod'
 import { swarmObject } from '../model/swarmObject.ts'
 import { onConnection } from './cluster.ts'
@@ -11,8 +11,7 @@ export const configsContract = {
   list: query(onConnection, z.array(swarmObject), { stacks: ownObjects }),
   /** By id or name. Errors: `engine.notFound`. */
   get: query(onConfig, swarmObject, { stacks: { ...named('config'), show: ownUsers } }),
-  /** All of them, again whenever one of them or a service that may use them changes. */
+  /** Emits the full list whenever a config, or a service that may use one, changes. */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: ownObjects }),
-  /** What it holds, base64. */
   read: query(onConfig, z.object({ name: z.string(), base64: z.string() }), { stacks: named('config') }),
 }

@@ -1,4 +1,4 @@
-// Saved connections and their links.
+// Saved connections and their state.
 import { z } from 'zod'
 import { maySee, type Access } from '../access/access.ts'
 import { connectionGlance } from '../model/cluster.ts'
@@ -18,10 +18,10 @@ import { fromOwnPicture, ofNoStack } from './forStacks.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const ofIt: Needs<typeof byId> = { needs: ({ id }) => ({ clusters: [id] }) }
-/** What reaches other machines with the keys of this account, or tells of them. */
+/** For methods that use this account's SSH keys to reach other servers, or that reveal those servers or keys. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
-/** To whom only looks, each connection is read-only. */
+/** Every connection is read-only for a viewer. */
 const asSeenBy = (each: Connection, { role, stacks }: Access): Connection => ({
   ...each,
   role,
@@ -36,7 +36,7 @@ export const connectionsContract = {
     stacks: ofNoStack,
   }),
   get: query(byId, connection, { ...ofIt, show: asSeenBy, stacks: ofNoStack }),
-  /** Saves it; does not connect. The host key of an ssh endpoint may be checked first with `test`. */
+  /** Saves the connection without connecting. Use `test` first to check the host key of an SSH endpoint. */
   add: command(connectionDraft, connection, admin),
   update: command(
     byId.extend({
@@ -48,15 +48,15 @@ export const connectionsContract = {
     admin,
   ),
   remove: command(byId, z.void(), admin),
-  /** Tries a saved connection (`id`) or a draft, changes nothing; at most 10 s. */
+  /** Tests a saved connection (`id`) or a draft without changing anything. Times out after 10 s. */
   test: command(z.union([byId, connectionDraft]), connectionTest, {
     needs: (what) => ('id' in what ? { clusters: [what.id] } : admin),
   }),
   connect: command(byId, z.void(), { ...ofIt, stacks: ofNoStack }),
-  /** All that are not connected, a few at a time; done when each has tried. */
+  /** Connects all disconnected clusters, a few at a time. Resolves once each has been tried. */
   connectAll: command(z.void(), z.void(), { clusters: 'none', stacks: ofNoStack }),
   disconnect: command(byId, z.void(), ofIt),
-  /** The password or passphrase that is missing (`ssh.secretNeeded`, `ssh.passphraseNeeded`), then connects. `hop` as in `setup`. */
+  /** Supplies the secret after `ssh.secretNeeded` or `ssh.passphraseNeeded` and connects. See `setup` for `hop`. */
   provideSecret: command(
     byId
       .extend({
@@ -67,40 +67,40 @@ export const connectionsContract = {
     z.void(),
     ofIt,
   ),
-  /** Answers the questions of a link that is `asking`; null gives up. */
+  /** Responds to the prompts of a connection in the `asking` state. Null cancels. */
   answer: command(
     byId.extend({ askId: z.string(), answers: z.array(z.string()).nullable() }),
     z.void(),
     ofIt,
   ),
   /**
-   * Remembers a host key that was shown with `ssh.hostKeyUnknown`: in the app's own known_hosts, or the user's on
-   * request. Refused where known_hosts holds another key for that host, or this one as revoked.
+   * Saves a host key reported by `ssh.hostKeyUnknown`, in Swarmdeck's known_hosts or optionally the user's.
+   * Fails if known_hosts has a different key for the host, or lists this key as revoked.
    */
   trustHostKey: command(
     z.object({
       host: z.string().min(1),
       port: z.number().int().min(1).max(65535),
-      /** The jump host behind which it was met, as the error has it. */
+      /** The jump host through which the host was reached, as given in the error. */
       gate: z.string().min(1).max(300).optional(),
-      /** As in `ssh-ed25519 AAAA…`. */
+      /** For example, `ssh-ed25519 AAAA…`. */
       key: z.string().regex(/^\S+ \S+$/),
       remember: z.enum(['app', 'user']),
     }),
     z.void(),
     admin,
   ),
-  /** Local engines, docker contexts and Hosts of ~/.ssh/config on this machine. */
+  /** Discovers local Docker engines, Docker contexts and the hosts in ~/.ssh/config. */
   found: query(z.void(), z.array(foundPlace), admin),
-  /** The logins that ~/.ssh/config names for these hosts, by host. Those for which it names none are left out. */
+  /** The user that ~/.ssh/config sets for each host. Hosts without one are omitted. */
   configuredUsers: query(
     z.object({ hosts: z.array(z.string().min(1).max(253)).max(5000) }),
     z.record(z.string(), z.string()),
     admin,
   ),
-  /** The keys in ~/.ssh, as the field of a key file takes them. */
+  /** The keys in ~/.ssh, in the format of the key file field. */
   keyFiles: query(z.void(), z.array(z.string()), admin),
-  /** Adds (once) and connects the demo swarm. */
+  /** Adds the demo swarm if necessary, and connects to it. */
   openDemo: command(
     z
       .object({
@@ -111,7 +111,7 @@ export const connectionsContract = {
     connection,
     admin,
   ),
-  /** Every saved connection and its glance; the whole list again with each change. */
+  /** Every saved connection with its summary. Emits the full list on every change. */
   watch: stream('latest', z.void(), z.array(z.object({ connection, glance: connectionGlance })), {
     clusters: 'none',
     show: (all, access) =>

@@ -1,29 +1,29 @@
-// The words a contract is written in. A method is a query (reads), a command (changes) or a stream (many answers).
+// Building blocks for contracts. A method is a query (reads), a command (writes) or a stream (many responses).
 import type { z } from 'zod'
 import type { Access, Find, Need } from '../access/access.ts'
 import type { OwnStacks, Parts } from '../access/stackParts.ts'
 
 type Schema = z.ZodType
 
-/** Who may call a method, where it depends on what is asked for. */
+/** Access requirements that depend on the input. */
 export interface Needs<I extends Schema = Schema> {
   needs?(input: z.output<I>, find: Find): Need
 }
 interface AboutStacks<I extends Schema> {
-  /** What must belong to the token's stacks. */
+  /** Returns the objects that must belong to the token's stacks. */
   about(input: z.output<I>): Parts
-  /** It is checked as a command is: what other stacks use, too, is refused. */
+  /** Applies the stricter check for commands, which rejects objects that other stacks also use. */
   readonly toChange?: boolean
 }
 interface ShownOfStacks<I extends Schema, O extends Schema> {
-  /** What of the answer is of these stacks. */
+  /** Filters the response down to the token's stacks. */
   show(answer: z.output<O>, own: OwnStacks, input: z.output<I>): z.output<O>
 }
-/** Who may call a method, and what of its answer a token may see. */
+/** Defines who may call a method, and which parts of the response a token may see. */
 export interface Rules<I extends Schema = Schema, O extends Schema = Schema> extends Need, Needs<I> {
-  /** What is left of an answer that is about several clusters, or that not every role may see whole. */
+  /** Filters a response that covers several clusters or that some roles may see only in part. */
   show?(answer: z.output<O>, access: Access): z.output<O>
-  /** How it is open to tokens for some stacks; `forStacks.ts` has the usual ways. Left out: they are refused. */
+  /** Access for stack-scoped tokens, which are rejected if this is omitted. `stackRules.ts` has common rules. */
   readonly stacks?:
     (AboutStacks<I> & Partial<ShownOfStacks<I, O>>) | (Partial<AboutStacks<I>> & ShownOfStacks<I, O>)
 }
@@ -43,8 +43,8 @@ export interface Command<I extends Schema = Schema, O extends Schema = Schema> {
 /**
  * How a stream behaves when its reader is slower than its source.
  * - `lossless`: the source waits for credit (logs).
- * - `coalesced`: items that wait are merged into one by the handler's `merge` (changes).
- * - `latest`: an item that waits is replaced by the newer one (figures).
+ * - `coalesced`: queued items are combined by the handler's `merge` (changes).
+ * - `latest`: a queued item is replaced by the newer one (metrics).
  */
 export type Delivery = 'lossless' | 'coalesced' | 'latest'
 export interface Stream<I extends Schema = Schema, O extends Schema = Schema> {

@@ -1,4 +1,4 @@
-// The usual ways in which a method is open to tokens for some stacks (`Rules.stacks`).
+// Common access rules for stack-scoped tokens (`Rules.stacks`).
 import type { SwarmObject } from '../model/swarmObject.ts'
 import { isIn, mayUse, ownersByBase, parts, type OwnStacks, type Part } from '../access/stackParts.ts'
 
@@ -6,29 +6,29 @@ interface OnConnection {
   readonly connectionId: string
 }
 
-/** It tells nothing of any stack, and changes none. */
+/** The method neither reveals nor changes any stack. */
 export const ofNoStack = { about: () => [] }
 
-/** Its handler answers from the picture of the caller's stacks alone (`main/live/ownPicture.ts`). */
+/** The handler itself responds from a cluster state that contains only the caller's stacks. */
 export const fromOwnPicture = { about: () => [] }
 
-/** It is about the one thing that the field of this name holds. */
+/** The method targets the object in the input field that is named after its kind, such as `service`. */
 export const named = <Kind extends Part['kind']>(kind: Kind) => ({
   about: (input: Readonly<Record<Kind, string>>) => parts(kind, input[kind]),
 })
 
-/** It is about the one thing that `id` holds. */
+/** The method targets the object in the `id` field. */
 export const byIdOf = (kind: Part['kind']) => ({
   about: ({ id }: { readonly id: string }) => parts(kind, id),
 })
 
-/** A list of things that know their stack. */
+/** The response is a list of items with a `stack` field. */
 export const ownOnly = {
   show: <T extends { readonly stack: string | null }>(all: T[], own: OwnStacks): T[] =>
     all.filter((each) => isIn(own, each)),
 }
 
-/** A secret or config without the services of others. */
+/** Hides other stacks' services in a secret or config. */
 export const ownUsers = (
   object: SwarmObject,
   own: OwnStacks,
@@ -39,7 +39,7 @@ export const ownUsers = (
   rollbacks: object.rollbacks.filter((name) => own.has(connectionId, parts('service', name))),
 })
 
-/** The secrets or configs that the stacks made or use. */
+/** Keeps only the secrets or configs that the token's stacks created or use. */
 export const ownObjects = {
   show: (all: SwarmObject[], own: OwnStacks, input: OnConnection): SwarmObject[] => {
     const owners = ownersByBase(all)

@@ -1,4 +1,4 @@
-// Ports of containers, forwarded to this machine.
+// Forwards container ports to this computer.
 import { z } from 'zod'
 import { maySee } from '../access/access.ts'
 import { portForward } from '../model/portForward.ts'
@@ -11,7 +11,7 @@ const port = z.number().int().min(1).max(65_535)
 const ofTask = onConnection.extend({ task: z.string().min(1) })
 
 export const forwardsContract = {
-  /** All open ones of all connections, again with each change. */
+  /** The open forwards of all connections. Emits on every change. */
   watch: stream('latest', z.void(), z.array(portForward), {
     clusters: 'none',
     show: (all, access) => all.filter(({ connectionId }) => maySee(access, connectionId)),
@@ -19,12 +19,12 @@ export const forwardsContract = {
       show: (all, own) => all.filter(({ connectionId, name }) => own.has(connectionId, serviceOfTask(name))),
     },
   }),
-  /** Ports that the container's image names. */
+  /** The ports that the container's image exposes. */
   ports: query(ofTask, z.array(z.number().int()), { stacks: named('task') }),
   /**
-   * `localPort`: on this machine; left out, the same number where that is free, else any.
-   * Errors: `connection.readOnly`, `engine.notFound`; `host.noShell` where its node is not reached over SSH; `input.invalid`
-   * where the local port is taken.
+   * `localPort` defaults to the container's port number if that is free, and otherwise to any free port.
+   * Errors: `connection.readOnly`, `engine.notFound`, `host.noShell` if the node is not connected over SSH,
+   * `input.invalid` if the local port is in use.
    */
   open: command(ofTask.extend({ port, localPort: port.optional() }), portForward, { stacks: named('task') }),
   close: command(z.object({ id: z.string().min(1) }), z.void(), {

@@ -1,4 +1,4 @@
-// Images on all nodes that can be reached. What changes them are actions.
+// Images on all reachable nodes. They are changed through actions.
 import { z } from 'zod'
 import { imagesReading, newerTag } from '../model/image.ts'
 import { onConnection } from './cluster.ts'
@@ -6,13 +6,13 @@ import { stream } from './define.ts'
 
 export const imagesContract = {
   /**
-   * Reads every node over its link, once; the whole again with each answer, and ends. `sizes` counts volumes too, which takes
-   * long where they are large. A node that cannot be asked is named with the reason.
+   * Queries each node once, emits the full result after each response, then ends. `sizes` also measures volumes,
+   * which is slow if they are large. Unreachable nodes are listed with the reason.
    */
   read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), imagesReading),
   /**
-   * Newer versions of these images in their registries, as far as they are known, again with each answer. Registries are asked
-   * at most once a day, for tags that look like versions, with the logins known here.
+   * Finds newer versions of these images, emitting again after each registry response. Checks at most once a
+   * day, only for version-like tags, and uses the saved registry credentials.
    */
   newer: stream(
     'latest',

@@ -69,7 +69,6 @@ export const contract = {
 
 export type AppContract = typeof contract
 
-/** Options of every call from a client. */
 export interface CallOptions {
   readonly signal?: AbortSignal
 }
@@ -85,26 +84,26 @@ export type Client<C extends Contract = AppContract> = {
   }
 }
 
-/** Who is calling, known to the host and never taken from the caller's input. */
+/** The caller's identity. The host determines it and never takes it from the input. */
 export interface Caller {
   readonly via: 'desktop' | 'browser' | 'rest'
   readonly user: string
-  /** What a named token may do; left out: everything. */
+  /** The permissions of a named token. If omitted, the caller has full access. */
   readonly access?: Access
   /** Set if an automation rule is the caller. */
   readonly ruleId?: string
 }
 
-/** What a handler gets besides its parsed input. `signal` aborts when the caller cancels or goes away. */
+/** `signal` aborts when the caller cancels or disconnects. */
 export interface HandlerContext {
   readonly signal: AbortSignal
   readonly caller: Caller
 }
 
-/** A source of a coalesced stream also says how two waiting items become one. */
+/** The source of a coalesced stream also defines how to merge two queued items. */
 export interface CoalescedSource<T> extends AsyncIterable<T> {
   merge(older: T, newer: T): T
-  /** The first part of an item that is too long to be sent without holding up others, and the rest of it. */
+  /** Splits an item that is large enough to delay other messages. */
   split?(item: T): readonly [first: T, rest: T | null]
 }
 
@@ -112,7 +111,7 @@ type StreamSource<M extends Method, T> = M extends { readonly delivery: 'coalesc
   ? CoalescedSource<T>
   : AsyncIterable<T>
 
-/** One handler a method; a missing one does not compile. */
+/** One handler per method. A missing handler is a compile error. */
 export type Handlers<C extends Contract = AppContract> = {
   readonly [D in keyof C]: {
     readonly [N in keyof C[D]]: C[D][N] extends Method

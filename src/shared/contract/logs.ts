@@ -1,4 +1,4 @@
-// Output of services and tasks, of one or of several together.
+// Logs of one or more services or tasks.
 import { z } from 'zod'
 import { logItem } from '../model/logLine.ts'
 import { onConnection } from './cluster.ts'
@@ -6,7 +6,7 @@ import { stream } from './define.ts'
 import { parts, type Parts } from '../access/stackParts.ts'
 
 const logTarget = z.discriminatedUnion('kind', [
-  /** Of a node: all tasks of services there. */
+  /** A node's logs are those of all service tasks on it. */
   z.object({ kind: z.enum(['service', 'task', 'stack', 'node']), id: z.string().min(1) }),
   z.object({ kind: z.literal('services'), ids: z.array(z.string().min(1)).min(1).max(40) }),
 ])
@@ -22,9 +22,12 @@ const since = z
 export const logQuery = onConnection.extend({
   target: logTarget,
   follow: z.boolean().default(false),
-  /** The last n lines a task; `all` for everything since `since`. */
+  /** The number of lines per task, or `all` for everything after `since`. */
   tail: z
-    .union([z.literal('all'), z.number().int('A whole number.').min(0, 'Not negative.').max(100_000)])
+    .union([
+      z.literal('all'),
+      z.number().int('Enter a whole number.').min(0, 'Enter 0 or more.').max(100_000),
+    ])
     .default(500),
   since,
 })
@@ -33,14 +36,14 @@ export type LogQuery = z.infer<typeof logQuery>
 export const logSearchQuery = onConnection.extend({
   target: logTarget,
   since,
-  /** A line must hold one of these; none: every line. */
+  /** A line must contain at least one of these strings. An empty list matches every line. */
   holds: z
     .array(
       z
         .string()
         .min(1)
         .max(1_000)
-        .regex(/^[^\n\0]*$/, 'One line.'),
+        .regex(/^[^\n\0]*$/, 'Enter a single line.'),
     )
     .max(20)
     .readonly(),
@@ -55,6 +58,6 @@ function logged({ target }: Pick<LogQuery, 'target'>): Parts {
 
 export const logsContract = {
   read: stream('lossless', logQuery, logItem, { stacks: { about: logged } }),
-  /** The past only, searched on the nodes themselves. */
+  /** Searches past logs only. The search runs on the nodes. */
   search: stream('lossless', logSearchQuery, logItem, { stacks: { about: logged } }),
 }

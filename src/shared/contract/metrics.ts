@@ -1,4 +1,4 @@
-// Measured figures, now and over time.
+// Current and historical metrics.
 import {
   clusterFigures,
   metricsHistory,
@@ -11,7 +11,7 @@ import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
 import { parts, type OwnStacks } from '../access/stackParts.ts'
 
-/** Those of nodes are of all stacks. */
+/** Node metrics are removed because they cover all stacks. */
 function ownFigures(
   all: ClusterFigures,
   own: OwnStacks,
@@ -22,13 +22,13 @@ function ownFigures(
   return { ...all, nodes: [], services: all.services.filter(isOwn), tasks: all.tasks.filter(isOwn) }
 }
 
-/** Of tasks, only those that are asked for are told. */
+/** Task metrics are included only for the service or node in `tasksOf`. */
 const asked = onConnection.extend({ tasksOf: tasksOf.nullable().default(null) })
 
 export const metricsContract = {
-  /** About every 5 s while somebody watches; readers are started for that and let go after. */
+  /** Emits about every 5 s. Collectors start on demand and stop when there are no subscribers. */
   watch: stream('latest', asked, clusterFigures, { stacks: { show: ownFigures } }),
-  /** Read once, for scripts: answers when all nodes have, or after a few seconds with those that did. */
+  /** A single reading, for scripts. Waits a few seconds at most, and omits nodes that have not responded. */
   now: query(asked, clusterFigures, { stacks: { show: ownFigures } }),
   history: query(onConnection.extend({ subject: metricsSubject, range: metricsRange }), metricsHistory, {
     stacks: { about: ({ subject: { kind, id } }) => (kind === 'node' ? null : parts(kind, id)) },

@@ -1,4 +1,4 @@
-// One network in full; all of them come with the live picture, and what changes them are actions.
+// Details of one network. The list is part of the live cluster state, and changes go through actions.
 import { z } from 'zod'
 import { networkDetails } from '../model/network.ts'
 import { onConnection } from './cluster.ts'
@@ -7,7 +7,7 @@ import { named } from './forStacks.ts'
 import { parts, serviceOfTask } from '../access/stackParts.ts'
 
 export const networksContract = {
-  /** By id or name, with the containers on every node that has a link. Errors: `engine.notFound`. */
+  /** By ID or name. Includes the containers on every connected node. Errors: `engine.notFound`. */
   get: query(onConnection.extend({ network: z.string().min(1) }), networkDetails, {
     stacks: {
       ...named('network'),

@@ -1,4 +1,4 @@
-// Nodes, read, and the links to each of them.
+// Read access to nodes, and management of the direct connection to each node.
 import { z } from 'zod'
 import { nodeFailure } from '../model/failure.ts'
 import { swarmNode } from '../model/node.ts'
@@ -11,48 +11,48 @@ import { command, query, stream } from './define.ts'
 import { ofNoStack } from './forStacks.ts'
 
 const node = onConnection.extend({ node: z.string().min(1) })
-/** They use the keys of this account, whichever cluster they are for. */
+/** These methods use this account's SSH keys, which are not limited to one cluster. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const nodesContract = {
   list: query(onConnection, z.array(swarmNode), { stacks: ofNoStack }),
   get: query(node, swarmNode),
-  /** The engine's own object, untouched. */
+  /** The raw Docker object. */
   inspect: query(node, z.unknown()),
-  /** All tasks the engine still remembers of this node, ended ones too, newest first. */
+  /** All of the node's tasks in Docker's history, including stopped ones, newest first. */
   tasks: query(node, z.array(task)),
-  /** What would happen if it failed now, computed from the live picture. */
+  /** Simulates a failure of the node, based on the live state. */
   failure: query(node, nodeFailure),
-  /** What only the node itself knows, over its link. Errors: those of the link, `nodeLink.*`. */
+  /** Host details, read directly from the node. Errors: connection errors, `nodeLink.*`. */
   machine: query(node, nodeMachine),
-  /** What Docker keeps on its disk. Volumes are counted file by file, which may take minutes. Errors as above. */
+  /** Docker's disk usage. Volumes are measured file by file, which can take minutes. Errors: see `machine`. */
   disk: query(node, nodeDisk),
-  /** Whether every node reaches every other, as it was tested last. Tests nothing. */
+  /** The result of the last connectivity test between nodes. Does not run a new test. */
   network: query(onConnection, networkState),
   watchNetwork: stream('latest', onConnection, networkState),
-  /** Tests all of the swarm's ports between all nodes now, and answers what was found. */
+  /** Tests all swarm ports between all nodes now, and returns the result. */
   testNetwork: command(onConnection, networkState),
-  /** How often it is tested by itself; 0: never. */
+  /** Sets the interval for automatic tests. 0 turns them off. */
   setNetworkInterval: command(onConnection.extend({ minutes: everyMinutes }), z.void()),
-  /** The links to all nodes; the whole list again with each change. Tests none by itself. */
+  /** The connections to all nodes. Emits the full list on every change, and does not test them. */
   watchLinks: stream('latest', onConnection, z.array(nodeLink)),
   /**
-   * Tries every way to the node (or to all of them) and remembers the one that works. `ask`: the user is there to answer what a
-   * machine asks, as in the state `asking`; else its login fails.
+   * Tries every route to the node (or to all nodes) and saves the one that works. Set `ask` if a user is present
+   * to respond to login prompts (the `asking` state). Otherwise a prompt fails the login.
    */
   testLink: command(
     onConnection.extend({ node: z.string().min(1).optional(), ask: z.boolean().optional() }),
     z.array(nodeLink),
   ),
-  /** Answers the questions of a link that is `asking`; null gives up. */
+  /** Responds to the prompts of a connection in the `asking` state. Null cancels. */
   answerLink: command(node.extend({ askId: z.string(), answers: z.array(z.string()).nullable() }), z.void()),
-  /** Reaches the node this way from now on; tested first, and saved only where it leads to that very node. */
+  /** Sets a custom endpoint for the node. It is saved only if a test confirms that it reaches this node. */
   setLink: command(node.extend({ endpoint }), nodeLink, admin),
   /**
-   * Reaches the node with this SSH login from now on: at that address, else there through the connected manager. Tested and
-   * saved as above; without its secret, that of the same login before is used.
+   * Sets the node's SSH login. The address is tried directly, then through the connected manager, and is tested
+   * and saved as in `setLink`. If the secret is omitted, the saved secret for the same login is used.
    */
   setLogin: command(node.extend({ login: sshHop }), nodeLink, admin),
-  /** Forgets the node's own way: the usual ones are tried again. */
+  /** Removes the node's custom route, so the default routes are tried again. */
   clearLink: command(node, nodeLink, admin),
 }

@@ -1,20 +1,23 @@
-// People and programs that may use the browser host, each with a token of its own.
+// The users and scripts that can access the browser host. Each has its own token.
 import { z } from 'zod'
 import { ownedRule, person, personDraft } from '../model/person.ts'
 import { command, query } from './define.ts'
 import { ofNoStack } from './forStacks.ts'
 
 export const peopleContract = {
-  /** By name; whoever is no admin of all clusters sees only themselves. */
+  /** Sorted by name. Callers see only themselves unless they are an admin of all clusters. */
   list: query(z.void(), z.array(person), {
     clusters: 'none',
     show: (all, { role, clusters }) =>
       role === 'admin' && clusters === null ? all : all.filter(({ isYou }) => isYou),
     stacks: ofNoStack,
   }),
-  /** The token is in this answer only. Errors: `object.name`, `input.invalid` */
+  /** The token is returned only once, in this response. Errors: `object.name`, `input.invalid` */
   add: command(personDraft, z.object({ person, token: z.string() }), { role: 'admin' }),
-  /** By id or name. Also ends the token's sessions, and disables and returns its rules. Errors: `engine.notFound`, `input.invalid` for one's own */
+  /**
+   * By ID or name. Also ends the token's sessions, and disables and returns its rules.
+   * Errors: `engine.notFound`, `input.invalid` for the caller's own token
+   */
   revoke: command(z.object({ person: z.string().min(1) }), z.object({ disabledRules: z.array(ownedRule) }), {
     role: 'admin',
   }),

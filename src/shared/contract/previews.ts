@@ -1,4 +1,4 @@
-// Previews of apps, and the webhook that tells of new commits. What changes previews are actions.
+// App previews, and the webhook that reports new commits. Previews are changed through actions.
 import { z } from 'zod'
 import { previewReport, previewShares, pullRequest } from '../model/appPreview.ts'
 import { publicAddress, webhook } from '../model/webhook.ts'
@@ -8,30 +8,30 @@ import { command, query } from './define.ts'
 const onApp = onConnection.extend({ app: z.string() })
 
 export const previewsContract = {
-  /** What of an app's repository can be previewed. Errors: `engine.notFound`, `git.*`. */
+  /** The branches and pull requests that can be previewed. Errors: `engine.notFound`, `git.*`. */
   offers: query(
     onApp,
     z.object({
-      /** Without the app's own. */
+      /** Excludes the app's own branch. */
       branches: z.array(z.string()),
-      /** Those that are open, newest first. */
+      /** Open pull requests, newest first. */
       pullRequests: z.array(pullRequest),
-      /** Why pull requests could not be read; null where they could. */
+      /** Why pull requests could not be read. Null on success. */
       problem: z.string().nullable(),
     }),
   ),
-  /** What the last look at an app's repository found. */
+  /** The result of the last check of the app's repository. */
   report: query(onApp, previewReport),
-  /** What a preview has in common with its app now. Errors: `engine.notFound`. */
+  /** The resources that a preview currently shares with its app. Errors: `engine.notFound`. */
   shares: query(onApp, previewShares),
 }
 
 export const webhooksContract = {
-  /** `repository`: the last delivery is one about this address, or one that is about nothing known. */
+  /** With `repository`, the last delivery is the latest one for that URL or for an unrecognized repository. */
   get: query(onConnection.extend({ repository: z.string().optional() }), webhook),
-  /** Null where it is off. */
+  /** Null if the webhook is turned off. */
   secret: query(onConnection, z.object({ secret: z.string().nullable() }), { role: 'operator' }),
-  /** Turns it on with a new secret; the one before is refused from now on. */
+  /** Turns the webhook on with a new secret. The previous secret stops working. */
   renew: command(onConnection, z.object({ secret: z.string() })),
   turnOff: command(onConnection, z.void()),
   setAddress: command(onConnection.extend({ address: publicAddress }), z.void()),

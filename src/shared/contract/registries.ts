@@ -1,4 +1,4 @@
-// Logins of image registries: the program's own, and those of the docker CLI on this machine.
+// Registry credentials, both those saved in Swarmdeck and those of the local Docker CLI.
 import { z } from 'zod'
 import { registryLogin, registryServer } from '../model/registry.ts'
 import { command, query } from './define.ts'
@@ -8,25 +8,25 @@ const secret = z.string().min(1, 'Enter the password or token.').max(16_384)
 export const registriesContract = {
   list: query(z.void(), z.array(registryLogin), { clusters: 'none' }),
   /**
-   * Checks the login through the engine of a connection (POST /auth) and keeps it sealed. The engine checks, because it is
-   * the cluster that pulls: with its proxies, its CAs, and for registries that only the cluster reaches.
-   * Errors: `registry.refused`, `registry.unreachable`, those of the connection.
+   * Verifies the credentials through the cluster's Docker Engine (POST /auth) and stores them encrypted. The
+   * cluster pulls the images, so the check must use its proxies, CAs and network access.
+   * Errors: `registry.refused`, `registry.unreachable`, connection errors.
    */
   logIn: command(
     z.object({
       connectionId: z.string().min(1),
       server: registryServer,
-      username: z.string().trim().min(1, 'Enter the user name.').max(256),
+      username: z.string().trim().min(1, 'Enter the username.').max(256),
       password: secret,
     }),
     registryLogin,
     { clusters: 'all' },
   ),
-  /** Checks the login that is used for a registry, through the engine of a connection. Errors: as `logIn`. */
+  /** Verifies a registry's current credentials through the cluster. Errors: same as `logIn`. */
   test: command(
     z.object({ connectionId: z.string().min(1), server: registryServer }),
     z.object({ detail: z.string() }),
   ),
-  /** Forgets a login that is kept here. Errors: `engine.notFound`. */
+  /** Deletes credentials saved in Swarmdeck. Errors: `engine.notFound`. */
   logOut: command(z.object({ server: registryServer }), z.void()),
 }

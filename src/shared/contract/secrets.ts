@@ -1,4 +1,4 @@
-// Secrets, read; what changes them are actions. Their values never come back from the engine.
+// Read access to secrets. They are changed through actions. Docker never returns their values.
 import { z } from 'zod'
 import { swarmObject } from '../model/swarmObject.ts'
 import { onConnection } from './cluster.ts'
@@ -11,6 +11,6 @@ export const secretsContract = {
   get: query(onConnection.extend({ secret: z.string().min(1) }), swarmObject, {
     stacks: { ...named('secret'), show: ownUsers },
   }),
-  /** All of them, again whenever one of them or a service that may use them changes. */
+  /** Emits the full list whenever a secret, or a service that may use one, changes. */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: ownObjects }),
 }

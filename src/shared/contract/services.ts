@@ -1,4 +1,4 @@
-// Services and their tasks, read.
+// Read access to services and their tasks.
 import { z } from 'zod'
 import { service } from '../model/service.ts'
 import { task } from '../model/task.ts'
@@ -11,10 +11,10 @@ const byReference = onConnection.extend({ service: z.string().min(1) })
 export const servicesContract = {
   list: query(onConnection, z.array(service), { stacks: ownOnly }),
   get: query(byReference, service, { stacks: named('service') }),
-  /** The engine's own object, untouched. */
+  /** The raw Docker object. */
   inspect: query(byReference, z.unknown(), { stacks: named('service') }),
-  /** All tasks of this service that the engine still remembers, ended ones too, newest first in each slot. */
+  /** All of the service's tasks in Docker's history, including stopped ones, newest first within each slot. */
   tasks: query(byReference, z.array(task), { stacks: named('service') }),
-  /** The same, again with each change, while somebody looks at it. */
+  /** Like `tasks`, but emits again on every change. */
   watchTasks: stream('latest', byReference, z.array(task), { stacks: named('service') }),
 }

@@ -1,4 +1,4 @@
-// Setting up: machines over SSH to a verified swarm, or into one that exists.
+// Setup connects to servers over SSH and turns them into a verified swarm, or adds them to an existing one.
 import { z } from 'zod'
 import { refuseLinesForSudo, sudoHop } from '../model/connection.ts'
 import { operation } from '../model/operation.ts'
@@ -7,10 +7,10 @@ import { command, query, stream } from './define.ts'
 import { ofNoStack } from './forStacks.ts'
 
 const byId = z.object({ id: z.string().min(1) })
-/** It reaches any machine with the keys of this account. */
+/** Setup can reach any server with this account's SSH keys. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
-/** Without defaults: what is left out of a change stays as it was chosen. */
+/** Has no defaults, so omitted fields stay unchanged. */
 const changedChoices = setupChoices
   .extend({
     verifyImage: setupChoices.shape.verifyImage.unwrap(),
@@ -24,21 +24,21 @@ export const setupContract = {
     show: (all, { role, clusters }) => (role === 'admin' && clusters === null ? all : []),
     stacks: ofNoStack,
   }),
-  /** Begins an empty draft; with `connectionId`, machines for that swarm. */
+  /** Creates an empty draft. With `connectionId`, the draft adds servers to that swarm. */
   create: command(z.object({ connectionId: z.string().min(1).optional() }), setup, admin),
   get: query(byId, setup, admin),
-  /** Replaces what is given of the choices. Refused with `setup.running` while a run is under way. */
+  /** Updates the given choices. Fails with `setup.running` while a run is in progress. */
   change: command(byId.extend({ choices: changedChoices }), setup, admin),
-  /** Forgets a draft or an ended set-up, with its secrets; what was done on machines stays. */
+  /** Deletes a draft or finished setup and its secrets. Changes on the servers are not undone. */
   remove: command(byId, z.void(), admin),
-  /** The whole document, again with each change; only the newest matters. */
+  /** Emits the full setup on every change. */
   watch: stream('latest', byId, setup, admin),
-  /** Looks at the machines (all, or those given), and at who reaches whom. Returns at once; see `watch`. */
+  /** Checks the servers (all by default) and their connectivity. Returns immediately; `watch` has the results. */
   check: command(byId.extend({ machineIds: z.array(z.string()).optional() }), z.void(), admin),
   stopChecking: command(byId, z.void(), admin),
   /**
-   * A password or passphrase of one machine, or of the shared login (`machineId` null). `hop` 0 is the machine itself, 1… its
-   * jump hosts, -1 (`sudoHop`) the password for sudo there.
+   * Supplies a password or passphrase for one server, or for the shared login if `machineId` is null. `hop` is 0
+   * for the server itself, 1 and up for its jump hosts, and -1 for its sudo password.
    */
   provideSecret: command(
     byId
@@ -52,12 +52,13 @@ export const setupContract = {
     admin,
   ),
   /**
-   * Repairs, makes or joins the swarm, tests it; again: goes on where it stopped. Follow the operation, stop it there.
-   * `without`: machines that are given up, as those that died; the swarm forgets them. Errors: `setup.notReady`.
+   * Applies fixes, creates or joins the swarm, and verifies it. Running it again resumes where it stopped. Use
+   * the returned operation to track or cancel it. `without` lists servers to abandon and remove from the swarm,
+   * such as failed ones. Errors: `setup.notReady`.
    */
   run: command(byId.extend({ without: z.array(z.string()).optional() }), operation, admin),
-  /** Takes its machines out of the swarm again; a swarm that it made ends with that. */
+  /** Removes the setup's servers from the swarm. If the setup created the swarm, this dissolves it. */
   undo: command(byId, operation, admin),
-  /** The key of the swarm that it made with autolock, as held since then; empty where it holds none. */
+  /** The unlock key from when the setup created the swarm with autolock. Empty if there is none. */
   unlockKey: query(byId, z.object({ key: z.string() }), admin),
 }

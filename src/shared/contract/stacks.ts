@@ -1,4 +1,5 @@
-// Stacks: services that share the label com.docker.stack.namespace; as they run, as files, as plans, as revisions.
+// A stack is the set of services that share a com.docker.stack.namespace label. This covers live stacks and
+// their files, plans and revisions.
 import { z } from 'zod'
 import { repositoryCommit } from '../model/app.ts'
 import { service, serviceHealth } from '../model/service.ts'
@@ -27,7 +28,7 @@ export const stackSummary = z.object({
   services: z.number().int(),
   running: z.number().int(),
   desired: z.number().int(),
-  /** The worst of its services'. */
+  /** The worst health among the stack's services. */
   health: serviceHealth,
   networks: z.array(z.string()),
   updatedAt: z.string(),
@@ -36,7 +37,7 @@ export type StackSummary = z.infer<typeof stackSummary>
 
 const onStack = onConnection.extend({ stack: z.string().min(1) })
 
-/** Files may ask for the variables of an earlier deploy. */
+/** A source can reuse the variables of an earlier revision, which requires access to that revision. */
 const variablesIn = ({ source: { variablesOf } }: { readonly source: StackSource }) =>
   variablesOf === undefined ? [] : parts('revision', variablesOf)
 
@@ -45,20 +46,20 @@ export const stacksContract = {
     stacks: { show: (all, { names }) => all.filter(({ name }) => names.has(name)) },
   }),
   get: query(onStack, stackSummary.extend({ members: z.array(service) }), { stacks: named('stack') }),
-  /** Loads and checks files; asks no engine, and is quick enough for every pause in typing. */
+  /** Parses and validates files without contacting Docker. Fast enough to run while the user types. */
   check: query(z.object({ source: stackSource }), stackCheck, {
     clusters: 'none',
     stacks: { about: variablesIn },
   }),
-  /** What it takes to make files for one machine fit a swarm, and the files with that done. */
+  /** Adapts single-host Compose files for a swarm. Returns the changes and the resulting files. */
   adapt: query(
     z.object({
       source: stackSource,
       stack: stackName,
       choices: adaptChoices.default({}),
-      /** Names of nodes that a service may be placed on, the best first. */
+      /** Names of the nodes that a service can be placed on, best first. */
       nodes: z.array(z.string()).default([]),
-      /** Those of them that are managers. */
+      /** The subset of `nodes` that are managers. */
       managers: z.array(z.string()).default([]),
     }),
     z.object({
@@ -69,8 +70,8 @@ export const stacksContract = {
     { clusters: 'none', stacks: { about: variablesIn } },
   ),
   /**
-   * Compares what the files want with what is live; changes nothing. The plan is held in main for an hour, for
-   * `stack.deploy`. Errors: `compose.invalid` (details.problems), those of the engine.
+   * Compares the files with the live stack without changing anything. The main process keeps the plan for an
+   * hour, for use by `stack.deploy`. Errors: `compose.invalid` (details.problems), Docker errors.
    */
   plan: query(
     onConnection.extend({
@@ -83,9 +84,9 @@ export const stacksContract = {
     { role: 'operator', stacks: { about: (ask) => [...parts('stack', ask.stack), ...variablesIn(ask)] } },
   ),
   /**
-   * The same plan for what a revision deployed, with its variables, which no page ever has. The images are looked up as then
-   * where that is left out; without `prune`, services go that later revisions added. Errors: `stack.revisionNotFound`,
-   * `compose.invalid` where its variables are gone, those of the engine.
+   * Plans a redeploy of a revision with its variables, which are never sent to the UI. `resolveImage` defaults to
+   * the revision's setting. If `prune` is omitted, services that later revisions added are removed.
+   * Errors: `stack.revisionNotFound`, `compose.invalid` if the variables are lost, Docker errors.
    */
   planRevision: query(
     onStack.extend({
@@ -97,27 +98,28 @@ export const stacksContract = {
     { role: 'operator', stacks: named('stack') },
   ),
   /**
-   * What two revisions asked for, a thing at a time: of a field `now` is the left one's value and `after` the right one's;
-   * `create` is only in the right one. `unread`: revisions whose files cannot be read any more without their variables.
+   * Compares two revisions item by item. A field's `now` is the left value and `after` is the right value.
+   * `create` items exist only on the right. `unread` lists revisions that cannot be parsed because their
+   * variables are lost.
    */
   compare: query(
     onStack.extend({ left: z.string().min(1), right: z.string().min(1) }),
     z.object({ items: z.array(planItem), unread: z.array(z.number().int()) }),
     { stacks: named('stack') },
   ),
-  /** What was changed by hand since the last deploy from here that converged; `revision` is null where there is none. */
+  /** Manual changes since Swarmdeck's last successful deploy. `revision` is null if there was none. */
   drift: query(
     onStack,
     z.object({ revision: z.number().int().nullable(), services: z.array(serviceDrift) }),
     { stacks: named('stack') },
   ),
-  /** What runs, and what these files would make of it, each written as a stack file by the same hand. */
+  /** Renders the live stack and the result of these files in the same format, so they can be diffed. */
   written: query(onStack.extend({ source: stackSource }), z.object({ live: z.string(), files: z.string() }), {
     stacks: { about: (ask) => [...parts('stack', ask.stack), ...variablesIn(ask)] },
   }),
   /**
-   * The commits since the one that was deployed last, newest first, of the repository that its files came from; null where they
-   * came from none. Errors: `git.*`.
+   * The commits in the stack's repository since the last deployed one, newest first. Null if the files did not
+   * come from a repository. Errors: `git.*`.
    */
   newCommits: query(
     onStack,
@@ -129,19 +131,20 @@ export const stacksContract = {
       .nullable(),
     { stacks: named('stack') },
   ),
-  /** What of its template is newer than the stack; null where nothing is, or it was made of none. */
+  /** The available template update. Null if there is none or the stack was not created from a template. */
   newTemplate: query(onStack, z.object({ name: z.string(), from: z.string(), to: z.string() }).nullable(), {
     stacks: named('stack'),
   }),
   /**
-   * The files of the newest commit, or of the newest version of its template, with what was changed of them here since they came from there. Secrets and configs that hold
-   * something else now have a new name. With `from`, they are read from another repository, branch or path, which the stack follows
-   * once they are deployed. Errors: `git.*`, `input.invalid`; `compose.invalid` if the variables of a template's stack are lost.
+   * The files from the latest commit or template version, with local edits reapplied. Secrets and configs whose
+   * content changed get a new name. With `from`, the files come from a different repository, branch or path,
+   * which the stack tracks once they are deployed.
+   * Errors: `git.*`, `input.invalid`, `compose.invalid` if the variables of a template's stack are lost.
    */
   newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {
     stacks: named('stack'),
   }),
-  /** Those that were deployed from here and are no longer there, the latest first, with their newest revision. */
+  /** Stacks that Swarmdeck deployed and that no longer exist, most recent first, with their last revision. */
   removed: query(
     onConnection,
     z.array(stackRevision.pick({ stack: true, number: true, at: true, who: true })),
@@ -149,13 +152,13 @@ export const stacksContract = {
   ),
   /** Newest first. */
   revisions: query(onStack, z.array(stackRevision), { stacks: named('stack') }),
-  /** What was deployed: its files (without what secrets read, its variables by reference) and the plan of then. */
+  /** A revision's files and original plan. Secret files are omitted, and variables are only referenced. */
   revision: query(
     onStack.extend({ revision: z.string().min(1) }),
     z.object({ revision: stackRevision, source: stackSource, plan: stackPlan.nullable() }),
     { stacks: named('stack') },
   ),
-  /** What is live as a stack file: of the whole stack, or of one service that need not be in any. */
+  /** Exports a live stack, or a single service that need not belong to one, as a stack file. */
   export: query(
     onConnection.extend({ stack: z.string().min(1).optional(), service: z.string().min(1).optional() }),
     z.object({ source: stackSource, notes: z.array(z.string()) }),
@@ -171,12 +174,12 @@ export const stacksContract = {
       },
     },
   ),
-  /** Reads compose files and what they refer to from a folder or file of the machine that Swarmdeck runs on. */
+  /** Reads Compose files and the files they reference from a path on the computer that runs Swarmdeck. */
   readFolder: query(z.object({ path: z.string().trim().min(1) }), stackSource, { role: 'admin' }),
-  /** The same from a Git repository, cloned for the moment with this machine's git. Errors: `git.*`. */
+  /** Like `readFolder`, but from a temporary clone made with the local git. Errors: `git.*`. */
   readGit: command(
     z.object({
-      url: z.string().trim().min(1, 'Enter the repository’s address.'),
+      url: z.string().trim().min(1, 'Enter the repository URL.'),
       ref: z.string().trim().default(''),
       path: z.string().trim().default(''),
     }),

@@ -1,4 +1,4 @@
-// The swarm as such, read; what changes it are actions (shared/actions).
+// Read access to swarm-wide settings. They are changed through actions (shared/actions).
 import { z } from 'zod'
 import { connectionTest } from '../model/connection.ts'
 import {
@@ -14,33 +14,33 @@ import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 
 export const swarmContract = {
-  /** Where the connected engine stands: in no swarm, locked, worker or manager. Never needs a quorum. */
+  /** Whether the connected engine is outside a swarm, locked, a worker or a manager. Works without a quorum. */
   standing: query(onConnection, connectionTest.pick({ nodeName: true, swarm: true, swarmId: true })),
-  /** Addresses that others may reach the connected machine at, the likeliest first; none where it has no shell. */
+  /** Addresses at which other nodes may reach this host, most likely first. Empty without shell access. */
   addresses: query(onConnection, z.array(z.string())),
   details: query(onConnection, swarmDetails),
-  /** The whole token: only asked for to show or copy it. */
+  /** The full token. Request it only to display or copy it. */
   joinToken: query(onConnection.extend({ role: joinRole }), joinToken, { role: 'admin' }),
-  /** The key that unlocks managers (GET /swarm/unlockkey); empty where autolock is off. */
+  /** The key that unlocks managers (GET /swarm/unlockkey). Empty if autolock is off. */
   unlockKey: query(onConnection, z.object({ key: z.string() }), { role: 'admin' }),
-  /** Keeps the present unlock key in the secret store, or forgets it. */
+  /** Saves the current unlock key in the secret store, or deletes it. */
   keepUnlockKey: command(onConnection.extend({ keep: z.boolean() }), z.object({ persistent: z.boolean() }), {
     role: 'admin',
   }),
-  /** The kept key of the locked engine's swarm, to unlock with it; null where none is kept. */
+  /** Whether an unlock key is saved for the locked engine's swarm. */
   hasKeptUnlockKey: query(onConnection, z.boolean()),
-  /** Read on each node over its link, all at once; again with each answer. */
+  /** Reads from all nodes in parallel, and emits again after each response. */
   certificates: stream('latest', onConnection, z.array(nodeCertificate)),
   recovery: query(onConnection, recovery),
-  /** Those last seen over this connection. Asks nobody, so it needs no link. */
+  /** The managers last seen on this connection. Cached, so it works while disconnected. */
   knownManagers: query(
     onConnection,
     z.array(managerOutlook.pick({ nodeId: true, name: true, address: true })),
   ),
-  /** All backups kept here; of one swarm where the connection is given. */
+  /** All local swarm backups, or only those of one swarm if a connection is given. */
   backups: query(onConnection.partial(), z.array(backup)),
-  /** The archive's bytes, base64 in pieces of at most 256 KiB: it holds all secrets of the swarm. */
+  /** Streams the archive in base64 chunks of up to 256 KiB. It contains all of the swarm's secrets. */
   readBackup: stream('lossless', z.object({ id: z.string() }), z.string(), { role: 'admin' }),
-  /** Deletes the archive from this machine. */
+  /** Deletes the archive from this computer. */
   removeBackup: command(z.object({ id: z.string() }), z.void(), { role: 'admin' }),
 }

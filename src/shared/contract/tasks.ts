@@ -1,4 +1,4 @@
-// One task: what its container is and does, asked of its own node.
+// Access to a task's container through the node that runs it.
 import { z } from 'zod'
 import { containerFolder, mostFiles } from '../model/containerFile.ts'
 import { containerProcess } from '../model/process.ts'
@@ -6,57 +6,57 @@ import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 import { named, ofNoStack } from './forStacks.ts'
 
-/** By id. */
+/** `task` is a task ID. */
 const ofTask = onConnection.extend({ task: z.string().min(1) })
-/** In a container. */
+/** An absolute path in a container. */
 const path = z
   .string()
   .max(4096)
-  .regex(/^\/[^\0]*$/, 'A path begins with /.')
-/** In a folder: a name, or a path as in `site/css/main.css`. */
+  .regex(/^\/[^\0]*$/, 'The path must start with /.')
+/** A file name or relative path, such as `site/css/main.css`. */
 const filePath = z
   .string()
   .max(4096)
   .refine(
     (path) => !path.includes('\0') && path.split('/').every((part) => !['', '.', '..'].includes(part)),
-    'This is no name of a file.',
+    'This is not a valid file name.',
   )
 const ofUpload = z.object({ id: z.string().min(1) })
-/** Only whoever began it knows its id. */
+/** No cluster check is needed, because only the caller who started an upload knows its ID. */
 const begun = { clusters: 'none' } as const
-/** The longest piece of an upload, in bytes. */
 export const uploadPiece = 768 * 1024
 
 export const tasksContract = {
-  /** The manager's own object of the task, or the one that its node has of the container. Errors: `engine.notFound`. */
+  /** The raw Docker object for the task or for its container. Errors: `engine.notFound`. */
   inspect: query(ofTask.extend({ of: z.enum(['task', 'container']).default('task') }), z.unknown(), {
     stacks: named('task'),
   }),
-  /** One for each network, as in `10.0.3.17`. */
+  /** One address per network, such as `10.0.3.17`. */
   addresses: query(ofTask, z.array(z.object({ network: z.string(), address: z.string() })), {
     stacks: named('task'),
   }),
-  /** Errors: `engine.notFound`, `engine.conflict` where it does not run. */
+  /** Errors: `engine.notFound`, `engine.conflict` if the task is not running. */
   processes: query(ofTask, z.array(containerProcess), { stacks: named('task') }),
-  /** Errors: `engine.notFound`, `engine.invalid` where it is no folder. */
+  /** Errors: `engine.notFound`, `engine.invalid` if the path is not a folder. */
   files: query(ofTask.extend({ path }), containerFolder, { role: 'operator', stacks: named('task') }),
   /**
-   * A file as it is, a folder as a tar archive; first what comes, then its bytes in base64.
-   * Errors: `engine.notFound`, `input.invalid` where it is too large.
+   * Streams a file, or a folder as a tar archive: first its name and size, then base64 chunks.
+   * Errors: `engine.notFound`, `input.invalid` if it is too large.
    */
   download: stream(
     'lossless',
     ofTask.extend({ path }),
     z.discriminatedUnion('kind', [
-      /** `bytes`: null where that is not known before. */
+      /** `bytes` is null if the size is not known in advance. */
       z.object({ kind: z.literal('begin'), name: z.string(), bytes: z.number().nullable() }),
       z.object({ kind: z.literal('piece'), base64: z.string() }),
     ]),
     { role: 'operator', stacks: named('task') },
   ),
   /**
-   * Begins to write files into a folder, and the folders that their names say; their bytes follow by `uploadPiece`, one file after
-   * the other. Where some are there already and may not be replaced, nothing begins. Errors: `connection.readOnly`, `engine.*`, `input.invalid` where it is too large.
+   * Starts an upload into a folder, creating subfolders as needed. Send the contents with the `tasks.uploadPiece`
+   * method, one file after another. If some names already exist and `replace` is false, no upload starts.
+   * Errors: `connection.readOnly`, `engine.*`, `input.invalid` if the upload is too large.
    */
   upload: command(
     ofTask.extend({
@@ -68,20 +68,20 @@ export const tasksContract = {
       replace: z.boolean().default(false),
     }),
     z.object({
-      /** null: nothing began. */
+      /** Null if the upload did not start. */
       id: z.string().nullable(),
-      /** Names of files and folders that are there already. */
+      /** Names of files and folders that already exist. */
       existing: z.array(z.string()),
     }),
     { stacks: named('task') },
   ),
-  /** Resolves once the next one may follow. */
+  /** Resolves when the next chunk can be sent. */
   uploadPiece: command(ofUpload.extend({ base64: z.string().max(uploadPiece * 1.4) }), z.void(), {
     ...begun,
     stacks: ofNoStack,
   }),
-  /** Resolves once all files are in their place. */
+  /** Resolves when all files are in place. */
   uploadEnd: command(ofUpload, z.void(), { ...begun, stacks: ofNoStack }),
-  /** What was there before stays as it was, where the container has a shell. */
+  /** Existing files are left intact if the container has a shell. */
   uploadCancel: command(ofUpload, z.void(), { ...begun, stacks: ofNoStack }),
 }

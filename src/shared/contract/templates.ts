@@ -1,4 +1,4 @@
-// Templates that a stack can begin with: Swarmdeck's own, and those of catalogues that were added.
+// Stack templates, both built in and from added catalogs.
 import { z } from 'zod'
 import { stackName, stackSource } from '../model/stack.ts'
 import {
@@ -17,15 +17,15 @@ export const templatesContract = {
     clusters: 'none',
     stacks: ofNoStack,
   }),
-  /** Clones a catalogue, or an added one again. Errors: `git.*`, `input.invalid` where it has no templates. */
+  /** Clones a catalog, even if it was added before. Errors: `git.*`, `input.invalid` if it has no templates. */
   addCatalogue: command(catalogueSource, catalogue, { role: 'admin' }),
-  /** Looks for a newer commit. Errors: as `addCatalogue`. */
+  /** Checks for a newer commit. Errors: same as `addCatalogue`. */
   refreshCatalogue: command(catalogueSource.pick({ url: true }), z.void(), { role: 'admin' }),
-  /** Stacks that were made from its templates stay. */
+  /** Stacks created from the catalog's templates are not affected. */
   removeCatalogue: command(catalogueSource.pick({ url: true }), z.void(), { role: 'admin' }),
   /**
-   * The files of a new stack, with these answers and generated passwords; changes nothing.
-   * Errors: `engine.notFound` where there is no such template, `input.invalid` at a field, `git.*`.
+   * Renders the files for a new stack from these answers and generated passwords. Changes nothing.
+   * Errors: `engine.notFound` for an unknown template, `input.invalid` on a field, `git.*`.
    */
   files: query(
     onConnection.extend({

@@ -1,4 +1,4 @@
-// Terminals in tasks and on nodes. The program owns each one with its scrollback, so that it outlives pages.
+// Terminals in tasks and on nodes. The backend owns each terminal and its scrollback, so it outlives the page.
 import { z } from 'zod'
 import { mayAct, maySee, type Access, type Role } from '../access/access.ts'
 import {
@@ -18,7 +18,7 @@ const ofIt: Needs<typeof one> & { readonly stacks: ReturnType<typeof byIdOf> } =
   needs: ({ id }, find) => find('terminal', [id]),
   stacks: byIdOf('terminal'),
 }
-/** On a node, a shell can do all that its login can, as reading join tokens. */
+/** A node shell has all the privileges of its SSH user, such as reading join tokens. */
 export const terminalRole = ({ kind }: Pick<TerminalTarget, 'kind'>): Role =>
   kind === 'node' ? 'admin' : 'operator'
 export const mayOpenTaskTerminal = ({ role }: Pick<Access, 'role'>): boolean =>
@@ -28,17 +28,17 @@ export const terminalParts = ({ target, name }: Pick<Terminal, 'target' | 'name'
 const shell = z
   .string()
   .max(200)
-  .regex(/^[^\s-][^\n\0]*$|^$/, 'Enter a program, as in /bin/bash or /busybox sh.')
+  .regex(/^[^\s-][^\n\0]*$|^$/, 'Enter a program, such as /bin/bash or /busybox sh.')
 const user = z
   .string()
   .max(100)
-  .regex(/^[\w.][\w.-]*(?::[\w.-]+)?$|^$/, 'Enter a name or number, as in root or 1000.')
+  .regex(/^[\w.][\w.-]*(?::[\w.-]+)?$|^$/, 'Enter a username or ID, such as root or 1000.')
 
-/** More is sent in pieces. */
+/** Longer input is sent in chunks. */
 export const maxTyped = 32 * 1024
 
 export const terminalsContract = {
-  /** All terminals of all connections, again with each change. */
+  /** The terminals of all connections. Emits on every change. */
   watch: stream('latest', z.void(), z.array(terminal), {
     clusters: 'none',
     show: (all, access) =>
@@ -48,13 +48,13 @@ export const terminalsContract = {
       ),
     stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, terminalParts(each))) },
   }),
-  /** Answers at once; `watch` tells how it went. Errors: `connection.readOnly`, `engine.notFound`. */
+  /** Returns immediately; `watch` reports the outcome. Errors: `connection.readOnly`, `engine.notFound`. */
   open: command(
     onConnection.extend({
       target: terminalTarget,
-      /** With arguments where it takes some, as in `/busybox sh`. Empty: the best one there. For a node always the login's own. */
+      /** May have arguments (`/busybox sh`). Empty picks the best available. Nodes always use the login shell. */
       shell: shell.default(''),
-      /** Empty: the container's default user. */
+      /** Empty for the container's default user. */
       user: user.default(''),
       size: terminalSize,
     }),
@@ -64,7 +64,7 @@ export const terminalsContract = {
       stacks: { about: ({ target: { kind, id } }) => (kind === 'task' ? parts(kind, id) : null) },
     },
   ),
-  /** What it shows: first the whole screen with its scrollback, then output as it comes. */
+  /** Emits the current screen with its scrollback, then live output. */
   read: stream(
     'lossless',
     one,
@@ -74,13 +74,13 @@ export const terminalsContract = {
     ]),
     ofIt,
   ),
-  /** Answers once it was passed on. Callers wait for that before they send the next piece, so that keys keep their order. */
+  /** Resolves once the input is forwarded. Wait for that before the next call to keep keystrokes in order. */
   write: command(one.extend({ text: z.string().max(maxTyped) }), z.void(), ofIt),
   resize: command(one.extend({ size: terminalSize }), z.void(), ofIt),
-  /** Starts it again in the same place, below what it shows. Ends the one that runs. */
+  /** Stops the current shell and starts a new one in the same terminal, keeping the scrollback. */
   restart: command(one.extend({ shell: shell.optional(), user: user.optional() }), z.void(), ofIt),
-  /** The program that runs in the foreground, as in `top`; null where the shell waits for a command. */
+  /** The foreground program, such as `top`. Null if the shell is at its prompt. */
   program: command(one, z.object({ name: z.string().nullable() }), ofIt),
-  /** Ends the shell and forgets the terminal. */
+  /** Stops the shell and removes the terminal. */
   close: command(one, z.void(), ofIt),
 }

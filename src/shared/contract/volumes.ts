@@ -1,4 +1,4 @@
-// Volumes on all nodes that can be reached, and shares on the network to make them of. What changes volumes are actions.
+// Volumes on all reachable nodes, and the network shares behind them. Volumes are changed through actions.
 import { z } from 'zod'
 import { imageReference } from '../model/serviceSpec.ts'
 import { exportList, mountedShare, share, sharePassword, shareProfile, shareTest } from '../model/share.ts'
@@ -10,7 +10,7 @@ import { isIn, mayUse, ownersOf, parts, type OwnStacks } from '../access/stackPa
 
 const name = z.string().trim().min(1, 'Enter a name.').max(100)
 
-/** Those that the stacks made or mount, without the services and containers of others. */
+/** Keeps the volumes that the token's stacks created or mount, and hides other services and containers. */
 function ownVolumes(
   all: VolumesReading,
   own: OwnStacks,
@@ -31,34 +31,34 @@ function ownVolumes(
 
 export const volumesContract = {
   /**
-   * Reads every node over its link, once; the whole again with each answer, and ends. `sizes` asks each engine to count,
-   * which takes long where volumes are large. A node that cannot be asked is named with the reason.
+   * Queries each node once, emits the full result after each response, then ends. `sizes` also measures the
+   * volumes, which is slow if they are large. Unreachable nodes are listed with the reason.
    */
   read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), volumesReading, {
     stacks: { show: ownVolumes },
   }),
-  /** Mounts that tasks of a stack’s services fail at, the newest first. Asks the manager alone, no node. */
+  /** Mount failures of a stack's tasks, newest first. Queries only the manager. */
   failures: query(onConnection.extend({ stack: z.string().min(1) }), z.array(failedMount), {
     stacks: named('stack'),
   }),
-  /** The shares that are mounted on each node, as of the last background check. Asks no node. */
+  /** The shares that are mounted on each node, as of the last background check. Does not contact the nodes. */
   mounted: query(onConnection, z.array(mountedShare)),
-  /** `showmount -e`, on the first node that the server tells. Errors: `volume.mountFailed`, `host.commandFailed`. */
+  /** `showmount -e` from the first node that gets a reply. Errors: `volume.mountFailed`, `host.commandFailed`. */
   exports: query(onConnection.extend({ server: z.string().trim().min(1).max(255) }), exportList, {
     role: 'operator',
   }),
-  /** An image for tests and copies that the cluster has already, else one that it would pull. */
+  /** A helper image for testing and copying volumes. Prefers one that the cluster already has. */
   image: query(onConnection, z.object({ image: z.string() })),
   /**
-   * Mounts, writes, reads back and measures on every node that takes tasks, by a short-lived job; nothing stays. Ends by
-   * itself; stopping to read it stops the test and removes it.
+   * Runs a short-lived job on every schedulable node that mounts the share, writes, reads back and measures speed,
+   * then cleans up. The stream ends when the test does. Canceling the stream stops and removes the job.
    */
   test: stream(
     'latest',
     onConnection.extend({
       share,
       password: sharePassword.default(''),
-      /** Uses the password kept with this profile where none is given. */
+      /** If no password is given, this profile's saved password is used. */
       profile: z.string().optional(),
       image: imageReference,
       /** Creates the share's folder first if it is missing. The folder stays. */
@@ -71,8 +71,8 @@ export const volumesContract = {
   ),
   profiles: query(z.object({}).optional(), z.array(shareProfile), { clusters: 'none' }),
   /**
-   * Without a password, the one that is kept stays; a new profile has that of `passwordOf`, which it was filled in from.
-   * Errors: `object.name` where another profile has the name.
+   * If `password` is omitted, the saved one is kept. A new profile copies it from the profile `passwordOf`.
+   * Errors: `object.name` if another profile has the same name.
    */
   saveProfile: command(
     z.object({

@@ -1,4 +1,4 @@
-// Alerts: what is watched for, who is told, and what was found.
+// Alert rules, notification channels and alerts.
 import { z } from 'zod'
 import { parts, type Part, type Parts } from '../access/stackParts.ts'
 import { healthReason } from './cluster.ts'
@@ -11,30 +11,30 @@ export const alertRule = z.object({
   name: z.string().trim().min(1, 'Enter a name.').max(100),
   on: z.boolean(),
   when: z.discriminatedUnion('kind', [
-    /** One of these stands in the cluster's health. */
+    /** The cluster's health report contains one of these findings. */
     z.object({ kind: z.literal('finding'), findings: z.array(healthReason.shape.kind).min(1) }),
-    /** A node, or a task of a service, uses more than so many percent of it. */
+    /** A node or a service's task uses more than `over` percent of a resource. */
     z.object({
       kind: z.literal('figure'),
-      /** Of a service: what one task may use, which is all of its node where it has no limit. */
+      /** For a service, 100% is the task's limit, or the node's capacity if there is no limit. */
       of: z.enum(['node', 'service']).default('node'),
       figure: z.enum(['cpu', 'memory', 'disk']),
-      over: z.number().min(1, 'Enter 1 to 100.').max(100, 'Enter 1 to 100.'),
+      over: z.number().min(1, 'Enter a number from 1 to 100.').max(100, 'Enter a number from 1 to 100.'),
     }),
-    /** An operation from here failed, a new commit could not be deployed, or what runs by itself failed. */
+    /** An operation, the deploy of a new commit or an automation rule failed. */
     z.object({ kind: z.literal('failed'), what: z.enum(['deploy', 'operation', 'automation']) }),
-    /** The cluster was connected, and is no longer. */
+    /** The connection to the cluster was lost. */
     z.object({ kind: z.literal('away') }),
     /** About Swarmdeck itself: its always-on host is unreachable, its heartbeat fails, or it was down before this start. */
     z.object({ kind: z.literal('self'), what: z.enum(['host', 'heartbeat', 'downtime']) }),
   ]),
-  /** So long it must last before anybody is told. */
+  /** How long the condition must last before a notification is sent. */
   minutes: z.number().int().min(0).max(1440, 'Enter at most 1440 minutes.'),
-  /** Names of nodes, services and stacks; all where there are none. */
+  /** Limits the rule to these node, service and stack names. Empty means all. */
   only: z.array(z.string().trim().min(1)).max(100),
-  /** Ids of those who are told, besides the desktop's own notification. */
+  /** IDs of the channels to notify, in addition to the desktop notification. */
   channels: z.array(z.string()),
-  /** So often they are reminded while it lasts; 0: never. */
+  /** The interval between reminders while the alert is open. 0 turns them off. */
   remindHours: z.number().int().min(0).max(168, 'Enter at most 168 hours.').default(0),
 })
 export type AlertRule = z.infer<typeof alertRule>
@@ -45,17 +45,17 @@ export const rulePreview = z.object({
   day: z.number().int(),
   /** In the last 7 days. */
   week: z.number().int(),
-  /** What was counted, as in `past alerts`. */
+  /** The source of the counts, such as `past alerts`. */
   basis: z.string(),
-  /** Of a rule on figures: the node that would have fired most, over these 7 days; null where nothing was recorded. */
+  /** For a metric rule, the node that would have fired most often in those 7 days. Null if there is no data. */
   highest: z
     .object({ name: z.string(), times: z.array(z.number()), percents: z.array(z.number().nullable()) })
     .nullable(),
 })
 export type RulePreview = z.infer<typeof rulePreview>
 
-const clockTime = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'Enter a time, as in 22:00.')
-/** Every day, by the clock of the machine that watches. What comes then waits until they are over. */
+const clockTime = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'Enter a time, such as 22:00.')
+/** A daily period in the monitoring host's local time. Notifications are held until it ends. */
 export const quietHours = z.object({
   from: clockTime,
   to: clockTime,
@@ -67,24 +67,24 @@ export const alertChannel = z.object({
   id: z.string(),
   name: z.string(),
   kind: z.enum(['webhook', 'command']),
-  /** A command as it was typed; of a webhook only the host, because its address is a secret. */
+  /** The command line, or only the host of a webhook, because its URL is a secret. */
   target: z.string(),
   quiet: quietHours.nullable().default(null),
-  /** Where Swarmdeck is opened, for a link in its messages; empty: they have none. */
+  /** Swarmdeck's URL, used for links in messages. If empty, messages have no link. */
   page: z.string().default(''),
-  /** False where the address was not saved, or can no longer be opened: it has to be typed again. */
+  /** False if the URL was not saved or can no longer be decrypted. The user must enter it again. */
   usable: z.boolean(),
 })
 export type AlertChannel = z.infer<typeof alertChannel>
 
 const webAddress = z.url({
   protocol: /^https?$/,
-  error: 'Enter an address that begins with https:// or http://.',
+  error: 'Enter a URL that starts with https:// or http://.',
 })
 const channelParts = {
   name: z.string().trim().min(1, 'Enter a name.').max(100),
   page: webAddress.or(z.literal('')).default(''),
-  /** Ids of the rules that tell it; null: all. */
+  /** IDs of the rules that notify this channel. Null means all rules. */
   rules: z.array(z.string()).nullable().default(null),
 }
 const commandLine = z.string().trim().min(1, 'Enter a command.').max(4000)
@@ -95,7 +95,7 @@ export const channelDraft = z.discriminatedUnion('kind', [
 ])
 export type ChannelDraft = z.infer<typeof channelDraft>
 
-/** Of a webhook, an empty address leaves the one that is kept. */
+/** For a webhook, an empty URL keeps the saved one. */
 export const channelChange = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('webhook'), ...channelParts, target: webAddress.or(z.literal('')) }),
   z.object({ kind: z.literal('command'), ...channelParts, target: commandLine }),
@@ -103,7 +103,7 @@ export const channelChange = z.discriminatedUnion('kind', [
 export type ChannelChange = z.infer<typeof channelChange>
 
 export const alert = healthReason.pick({ severity: true, text: true, because: true, remedy: true }).extend({
-  /** What to open; of a stack, the plan of its newest commit; of backups, their page; of an automation rule, its runs. */
+  /** The page to open. For a stack it is the plan for its latest commit, and for a rule it is its runs. */
   link: z
     .object({
       kind: z.enum(['node', 'service', 'stack', 'backups', 'rule']),
@@ -120,9 +120,9 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
   connectionId: z.string(),
   ruleName: z.string(),
   since: z.iso.datetime(),
-  /** Null while it lasts. */
+  /** Null while the alert is open. */
   endedAt: z.iso.datetime().nullable(),
-  /** Nobody is told before, and it is not counted; null where it is not muted. */
+  /** Until this time, the alert sends no notifications and is not counted. Null if it is not muted. */
   mutedUntil: z.iso.datetime().nullable(),
 })
 export type Alert = z.infer<typeof alert>
@@ -131,9 +131,8 @@ export type Alert = z.infer<typeof alert>
 export const alerted = ({ link, concerns }: Pick<Alert, 'link' | 'concerns'>): Parts =>
   concerns ?? (link?.kind === 'service' || link?.kind === 'stack' ? parts(link.kind, link.name) : null)
 
-/** Muted until it is over. */
+/** The `mutedUntil` value that mutes an alert until it is resolved. */
 export const untilOver = '9999-12-31T00:00:00.000Z'
 
-/** Whether it counts now. */
 export const isLoud = ({ endedAt, mutedUntil }: Alert, now: number): boolean =>
   endedAt === null && (mutedUntil === null || Date.parse(mutedUntil) <= now)

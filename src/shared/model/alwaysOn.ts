@@ -1,4 +1,4 @@
-// The always-on host of a desktop: another machine where Swarmdeck runs as a service.
+// The desktop app's always-on host: a server that runs Swarmdeck as a service.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { automationRule, automationRun } from './automation.ts'
@@ -6,38 +6,38 @@ import { endpoint } from './connection.ts'
 import { stackRevision } from './stack.ts'
 
 export const alwaysOnHost = z.object({
-  /** Its host name. */
+  /** The hostname. */
   name: z.string(),
-  /** As in `root@10.20.0.40`. */
+  /** For example, `root@10.20.0.40`. */
   address: z.string(),
   /** Without secrets. */
   endpoint,
-  /** Null where it does not answer: `error` says why. */
+  /** Null if the host is not responding. `error` has the reason. */
   running: z.object({ version: z.string(), since: z.iso.datetime() }).nullable(),
   error: appErrorData.nullable(),
 })
 export type AlwaysOnHost = z.infer<typeof alwaysOnHost>
 
-/** Of a wire to the host: first its id, then what the host sends. */
+/** A message on the relayed transport: first the transport's ID, then frames from the host. */
 export const relayed = z.union([z.object({ id: z.string() }), z.object({ frames: z.array(z.string()) })])
 export type Relayed = z.infer<typeof relayed>
 
-/** What moving a cluster there takes. */
+/** The plan for moving a cluster to the host. */
 export const alwaysOnMove = z.object({
   connectionId: z.string(),
   name: z.string(),
-  /** Whether the host has it already: then only what it lacks moves. */
+  /** True if the host already has the cluster, in which case only missing items are moved. */
   isThere: z.boolean(),
-  /** Names of rules that run there afterwards, and no longer here. */
+  /** Names of the rules that will run on the host instead of this computer. */
   rules: z.array(z.string()),
-  /** Rules that need what only this computer has; `why` says what to do, too. */
+  /** Rules that depend on this computer. `why` includes how to fix that. */
   staying: z.array(z.object({ name: z.string(), why: z.string() })),
-  /** Stacks whose newer revisions go along, with their files and variables. */
+  /** Stacks whose newer revisions are copied, including files and variables. */
   stacks: z.array(z.string()),
-  /** Git servers and registries whose saved logins go along. */
+  /** Git servers and registries whose saved credentials are copied. */
   gitLogins: z.array(z.string()),
   registryLogins: z.array(z.string()),
-  /** Destinations of backups that are added there for these rules, with their keys and passphrases. */
+  /** Backup destinations that are copied for these rules, including keys and passphrases. */
   destinations: z.array(z.string()),
   /** Webhooks that are copied to the host. They stay here too. */
   channels: z.array(z.string()),
@@ -49,18 +49,18 @@ export const alwaysOnMove = z.object({
   keptAlertRules: z.array(z.string()),
   /** False if, after the move, a rule that fails on the host reaches no channel. */
   notifies: z.boolean(),
-  /** `hostHasOwn` and `local`: it stays here. */
+  /** With `hostHasOwn` and `local`, the heartbeat stays on this computer. */
   heartbeat: z.enum(['none', 'moves', 'hostHasOwn', 'local']),
-  /** Whether passwords go along. */
+  /** Whether passwords are copied. */
   passwords: z.boolean(),
-  /** Logins that accept the key of the host afterwards, as in `root@10.20.0.11`. */
+  /** SSH accounts that will accept the host's key, such as `root@10.20.0.11`. */
   logins: z.array(z.string()),
-  /** Why it cannot be moved; null where it can. */
+  /** Why the cluster cannot be moved, or null if it can. */
   obstacle: z.string().nullable(),
 })
 export type AlwaysOnMove = z.infer<typeof alwaysOnMove>
 
-/** A rule on its way to the host. Runs are part of its state: they record which commits were already tried. */
+/** A rule being moved to the host. Runs are part of its state: they record which commits were already tried. */
 export const movedRule = z.object({
   rule: automationRule,
   nextAt: z.iso.datetime().nullable(),
@@ -83,13 +83,13 @@ export const heartbeat = z.object({
 })
 export type Heartbeat = z.infer<typeof heartbeat>
 
-/** A revision on its way to the host. It holds secrets, and goes from main to main only. */
+/** A revision being copied to the host. It contains secrets, so it is sent only between main processes. */
 export const carriedRevision = z.object({
   revision: stackRevision,
-  /** As the table of revisions has it, which checks it. */
+  /** In the revision store's format. The store validates it. */
   document: z.unknown(),
   variables: z.record(z.string(), z.string()),
-  /** Digests that tell whether the file of a secret changed. */
+  /** Digests for detecting changes to secret files. */
   marks: z.record(z.string(), z.string()),
 })
 export type CarriedRevision = z.infer<typeof carriedRevision>

@@ -1,4 +1,4 @@
-// An app: a Git repository that is built and runs as a service, at an address of its own.
+// An app is a Git repository that is built and runs as a service with its own URL.
 import { z } from 'zod'
 import { previewMark } from './appPreview.ts'
 
@@ -17,89 +17,89 @@ export const appType = z.enum([
 ])
 export type AppType = z.infer<typeof appType>
 
-/** One line of a shell, as it stands in a Dockerfile or a package.json. */
+/** A single shell command line, as in a Dockerfile or package.json. */
 const commandLine = z
   .string()
   .trim()
   .max(2000)
   .regex(/^[^\r\n\0]*$/, 'Enter one line.')
 
-/** What a user says of an app; what is left out is found in the repository. */
+/** The user's settings for an app. Omitted values are detected from the repository. */
 export const appWishes = z.object({
   type: appType.optional(),
-  /** Of the language. */
+  /** The language version. */
   version: z
     .string()
     .trim()
     .max(40)
-    .regex(/^\w[\w.-]*$/, 'Enter a version, as in 24 or 3.13.')
+    .regex(/^\w[\w.-]*$/, 'Enter a version, such as 24 or 3.13.')
     .optional(),
   port: z.number().int().min(1).max(65_535).optional(),
-  /** Empty: nothing is built, or as if it were left out where the language needs it. */
+  /** Empty skips the build step. If the language requires one, the detected command is used. */
   build: commandLine.optional(),
-  /** Empty: as if it were left out. */
+  /** Empty uses the detected command. */
   start: commandLine.optional(),
 })
 export type AppWishes = z.infer<typeof appWishes>
 
-/** What an app keeps in its own files: each task has others, and they go with it unless a volume holds them. */
+/** Data that an app stores in local files. Without a volume, each task has its own copy and loses it on exit. */
 export const appData = z.object({
-  /** As in `SQLite`. */
+  /** What was detected, such as `SQLite`. */
   because: z.string(),
-  /** Folders in the container; empty where they are not known. */
+  /** Folders in the container. Empty if unknown. */
   paths: z.array(z.string()),
 })
 export type AppData = z.infer<typeof appData>
 
-/** What a repository says of itself; everything can be changed before it is built. */
+/** The settings detected from a repository. The user can change all of them before the build. */
 export const appPlan = z.object({
   type: appType,
-  /** The framework or language, as in `Next.js`. */
+  /** The framework or language, such as `Next.js`. */
   title: z.string(),
-  /** Of the language, as in `24`; empty where the Dockerfile tells it. */
+  /** The language version, such as `24`. Empty if the Dockerfile determines it. */
   version: z.string(),
   port: z.number().int().min(1).max(65_535),
-  /** Empty where nothing has to be built. */
+  /** Empty if there is no build step. */
   build: z.string(),
-  /** Empty where the image knows. */
+  /** Empty if the image's default command is used. */
   start: z.string(),
-  /** Which of them a wish changes for this type. */
+  /** The settings that can be overridden for this app type. */
   takes: z.array(z.enum(['version', 'build', 'start'])),
   dockerfile: z.string(),
-  /** How it was found out, as in `package.json with the script "start"`. */
+  /** How the type was detected, such as `package.json with the script "start"`. */
   because: z.string(),
-  /** What its `.env.example` names, and what its framework needs. Values that may be secrets are empty. */
+  /** Variables from `.env.example`, plus those the framework needs. Possible secrets have empty values. */
   variables: z.array(z.object({ name: z.string(), value: z.string() })),
-  /** It is built with other folders of the repository, which a Dockerfile in its own would not have. */
+  /** The build needs other folders of the repository, which a Dockerfile in the app's folder could not access. */
   inWorkspace: z.boolean().optional(),
-  /** Left out where it keeps no data of its own. */
+  /** Omitted if the app stores no local data. */
   data: appData.optional(),
 })
 export type AppPlan = z.infer<typeof appPlan>
 
 export const appSource = z.object({
-  url: z.string().trim().min(1, 'Enter the repository’s address.').max(2000),
-  /** Branch, tag or commit; empty: the default branch. */
+  url: z.string().trim().min(1, 'Enter the repository URL.').max(2000),
+  /** A branch, tag or commit. Empty for the default branch. */
   ref: z.string().trim().max(300).default(''),
-  /** The app's folder in the repository; empty: its root. */
+  /** The app's folder in the repository. Empty for the root. */
   path: z.string().trim().max(1000).default(''),
 })
 export type AppSource = z.infer<typeof appSource>
 
-/** Where images are pushed: a registry, and a path in it if need be. Empty: nowhere. */
+/** The registry, with an optional path, that images are pushed to. If empty, images are not pushed. */
 export const imagePrefix = z
   .string()
   .trim()
   .max(200)
   .regex(
     /^(?:(?:localhost|[a-z0-9-]+(?:\.[a-z0-9-]+)+|[a-z0-9-]+(?=:))(?::\d{1,5})?(?:\/[a-z0-9]+(?:[._-]+[a-z0-9]+)*)*)?$/,
-    'It begins with the registry, all in lower case, as in registry.example.com/shop.',
+    'Start with the registry and use only lowercase, such as registry.example.com/shop.',
   )
 
 export const appVersion = z.object({
-  /** By digest, as nodes have it. */
+  /** Pinned to the digest that the nodes have. */
   image: z.string(),
-  /** The first 12 digits of the commit. */
+  /** The first 12 characters of the commit hash. */
   commit: z.string(),
   at: z.iso.datetime(),
   /** The first line of the commit's message. */
@@ -109,58 +109,58 @@ export const appVersion = z.object({
 })
 export type AppVersion = z.infer<typeof appVersion>
 
-/** An app as its service tells it: everything is in the service's labels, so that any Swarmdeck knows it. */
+/** All app settings are stored in the service's labels, so every Swarmdeck instance sees the same app. */
 export const app = z.object({
   name: z.string(),
   serviceId: z.string(),
   source: appSource,
   type: appType,
   port: z.number().int(),
-  /** Where it was edited for this app; else each version has its own. */
+  /** Set if the Dockerfile was customized for this app. Otherwise each version has its own. */
   dockerfile: z.string().optional(),
-  /** New commits are deployed by themselves. */
+  /** Whether new commits are deployed automatically. */
   autoDeploy: z.boolean(),
-  /** The newest commit when somebody chose another one, in full: auto-deploy waits for the next. */
+  /** The full hash of the branch head when someone deployed a different commit. Auto-deploy skips it. */
   skipped: z.string().optional(),
-  /** The command that runs once before each new version; empty: none. */
+  /** The command that runs once before each new version. Empty if there is none. */
   before: z.string(),
-  /** New versions start beside the present one. */
+  /** Whether new versions start as a canary next to the current one. */
   blueGreen: z.boolean(),
-  /** Id of the node that was chosen to build; empty: none. */
+  /** The ID of the build node. Empty if none was chosen. */
   buildOn: z.string(),
-  /** Where its images are pushed; empty: they reach the nodes over their links. */
+  /** The registry to push to. If empty, images are copied to the nodes over their direct connections. */
   registry: z.string(),
-  /** A path, a command or `port`; empty: none; undefined: what the image allows. */
+  /** A path, a command or `port`. Empty disables the check, and undefined picks one that the image supports. */
   healthCheck: z.string().optional(),
-  /** Names of what its build reads with `RUN --mount=type=secret`. */
+  /** Names of the secrets that the build reads with `RUN --mount=type=secret`. */
   buildSecrets: z.array(z.string()),
-  /** The stage of the Dockerfile that is built; left out: the last one. */
+  /** The Dockerfile stage to build. Defaults to the last one. */
   target: z.string().optional(),
-  /** Names of variables that were changed since the last build, which reads them. */
+  /** Names of build-time variables that have changed since the last build. */
   unbuilt: z.array(z.string()).optional(),
-  /** Left out where it is no preview. */
+  /** Set only if this app is a preview. */
   preview: previewMark.optional(),
   /** Newest first; the service runs `current`. */
   versions: z.array(appVersion),
   current: z.string(),
-  /** Where it answers; null where nothing leads to it. */
+  /** Null if the app is not exposed. */
   url: z.string().nullable(),
   running: z.number().int(),
   desired: z.number().int(),
-  /** The version that runs beside `current`; null where none does. */
+  /** The canary version, or null if none is running. */
   next: z
     .object({
       serviceId: z.string(),
       version: appVersion,
-      /** Of all requests. */
+      /** The canary's share of all requests. */
       percent: z.number().int(),
-      /** Since when it gets so many. */
+      /** When `percent` last changed. */
       since: z.iso.datetime(),
-      /** It gets more by itself, step by step. */
+      /** Whether the share increases automatically in steps. */
       grows: z.boolean(),
-      /** Error lines a minute of the present version before the new one got requests; null where they are not known. */
+      /** The current version's error lines per minute before the canary received traffic. Null if unknown. */
       errorsBefore: z.number().nullable(),
-      /** Why it lost its requests by itself; empty: it did not. */
+      /** Why traffic was automatically moved off the canary. Empty if it was not. */
       wentBack: z.string(),
       running: z.number().int(),
       desired: z.number().int(),
@@ -169,33 +169,32 @@ export const app = z.object({
 })
 export type App = z.infer<typeof app>
 
-/** What a visitor of an app's address gets. */
+/** The result of a test request to an app's URL. */
 export const siteAnswer = z.object({
   status: z.enum(['ok', 'warn', 'bad']),
-  /** A few words, as in `Answers with 200` or `DNS points elsewhere`. */
+  /** A short summary, such as `DNS points elsewhere`. */
   text: z.string(),
-  /** Why, and what to do about it; may be empty. */
+  /** The cause and the fix. May be empty. */
   hint: z.string(),
-  /** The DNS record to set, as in `shop.example.com A 203.0.113.5`; null where it is right, or nobody can tell. */
+  /** The DNS record to set, such as `shop.example.com A 203.0.113.5`. Null if DNS is correct or unknown. */
   record: z.string().nullable(),
-  /** Null over http, and where none was issued for the domain. */
+  /** Null for HTTP, or if no certificate was issued for the domain. */
   certificate: z
     .object({
-      /** As in `Let's Encrypt`. */
+      /** For example, `Let's Encrypt`. */
       issuer: z.string(),
-      /** For trying out: browsers refuse it. */
+      /** A test certificate, which browsers reject. */
       staging: z.boolean(),
       validTo: z.iso.datetime(),
-      /** When Traefik gets the next one. */
+      /** When Traefik renews the certificate. */
       renewsAt: z.iso.datetime(),
     })
     .nullable(),
 })
 export type SiteAnswer = z.infer<typeof siteAnswer>
 
-/** A commit as its repository tells it. */
 export const repositoryCommit = z.object({
-  /** In full. */
+  /** The full hash. */
   commit: z.string(),
   /** The first line of its message. */
   subject: z.string(),
@@ -204,53 +203,51 @@ export const repositoryCommit = z.object({
 })
 export type RepositoryCommit = z.infer<typeof repositoryCommit>
 
-/** So many commits are listed at most. */
 export const mostCommits = 50
 
 export const repositoryRefs = z.object({
-  /** The default branch; empty where there is none. */
+  /** The default branch. Empty if there is none. */
   head: z.string(),
   branches: z.array(z.string()),
   tags: z.array(z.string()),
 })
 export type RepositoryRefs = z.infer<typeof repositoryRefs>
 
-/** What was last read from an app's repository. */
+/** The result of the last check of an app's repository. */
 export const appCommits = z.object({
   app: z.string(),
-  /** The newest commit of its branch, in full; null until it was read once. */
+  /** The full hash of the branch head. Null until the first check. */
   newest: z.string().nullable(),
-  /** It and those before it, where it waits to be deployed and the repository tells them; else empty. */
+  /** The head and its ancestors, if the head is not deployed yet and the history is available. */
   recent: z.array(repositoryCommit).default([]),
   readAt: z.iso.datetime().nullable(),
-  /** Why it could not be read the last time, or not be deployed; null where all is well. */
+  /** Why the last check or deploy failed. Null if it succeeded. */
   problem: z.string().nullable(),
 })
 export type AppCommits = z.infer<typeof appCommits>
 
-/** One build of an app and what became of it. */
 export const appBuild = z.object({
   id: z.number().int(),
   app: z.string(),
-  /** The first 12 digits. */
+  /** The first 12 characters of the commit hash. */
   commit: z.string(),
-  /** The first line of the commit's message; empty where it is not known. */
+  /** The first line of the commit message. Empty if unknown. */
   subject: z.string(),
   by: z.string(),
   state: z.enum(['deployed', 'failed', 'stopped']),
-  /** How it ended, one clause. */
+  /** A one-clause summary of the outcome. */
   detail: z.string(),
   at: z.iso.datetime(),
   seconds: z.number(),
-  /** Host name of the one that built; empty where it is not known. */
+  /** The hostname of the build node. Empty if unknown. */
   node: z.string().default(''),
-  /** The port that it listens on instead of the app's; null where all is well, or that is not plain. */
+  /** The port that the app actually listens on. Null if it matches the configured port or is unclear. */
   listensOn: z.number().int().nullable().default(null),
 })
 export type AppBuild = z.infer<typeof appBuild>
 
 export const buildLine = z.object({
-  /** Seconds since the build began. */
+  /** Seconds since the build started. */
   at: z.number(),
   text: z.string(),
 })

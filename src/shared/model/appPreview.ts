@@ -1,56 +1,56 @@
-// A preview: a branch or pull request of an app that runs as an app of its own.
+// A preview runs a branch or pull request of an app as a separate app.
 import { z } from 'zod'
 
-/** What makes an app a preview. */
+/** Marks an app as a preview. */
 export const previewMark = z.object({
-  /** Name of the app that it is a preview of. */
+  /** The name of the parent app. */
   of: z.string().min(1),
-  /** Of a fork: its name there. */
+  /** For a fork, the name of the branch in the fork. */
   branch: z.string(),
-  /** The preview goes when it closes. */
+  /** The preview is removed when the pull request closes. */
   pullRequest: z.object({ number: z.number().int(), title: z.string(), url: z.string() }).nullable(),
-  /** Its code comes from another repository: it inherits nothing, and is never built by itself. */
+  /** The code comes from another repository, so the preview inherits nothing and is never built automatically. */
   isFork: z.boolean(),
 })
 export type PreviewMark = z.infer<typeof previewMark>
 
 const names = z.array(z.string().min(1).max(200)).max(500)
 
-/** Which previews of an app are made by themselves, and what all of them get. */
+/** Controls which previews are created automatically, and the settings that all previews get. */
 export const previewSettings = z.object({
-  /** `*` stands for any characters, as in `feature/*`. */
+  /** Patterns such as `feature/*`, in which `*` matches any characters. */
   branches: z
     .array(
       z
         .string()
         .trim()
         .max(200)
-        .regex(/^[\w.*/+@-]+$/, 'A pattern is a branch name in which * stands for any characters.'),
+        .regex(/^[\w.*/+@-]+$/, 'Enter a branch name. Use * to match any characters.'),
     )
     .max(20)
     .default([]),
-  /** Open pull requests, but not those from forks. */
+  /** Creates previews for open pull requests, except those from forks. */
   pullRequests: z.boolean().default(false),
-  /** None is made by itself while the app has so many. */
+  /** No previews are created automatically once the app has this many. */
   most: z
     .number('Enter a number.')
     .int('Enter a whole number.')
     .min(1, 'Allow at least 1.')
     .max(50, 'Allow at most 50.')
     .default(3),
-  /** Variables that replace the app's or come on top. `{name}`, `{domain}` and `{branch}` in a value are those of the preview. */
+  /** Added or overridden variables. `{name}`, `{domain}` and `{branch}` expand to the preview's values. */
   env: z
-    .record(z.string().regex(/^[^=\s\0]+$/, 'A name holds no spaces and no =.'), z.string().max(10_000))
+    .record(z.string().regex(/^[^=\s\0]+$/, 'A name cannot contain spaces or =.'), z.string().max(10_000))
     .default({}),
   /** The app's variables that previews get. Sharing is opt-in, because any variable can hold production credentials. */
   shared: names.default([]),
-  /** Released fields: `sharedData` adds to `shared`, and `withheld` takes away from it. */
+  /** Kept for compatibility: `sharedData` adds to `shared`, and `withheld` removes from it. */
   withheld: names.default([]),
   sharedData: names.default([]),
   /** Previews get these secrets and networks, and no others. */
   secrets: names.default([]),
   networks: names.default([]),
-  /** Runs once before each version of a preview; empty: none. */
+  /** A command that runs once before each version of a preview. Empty if there is none. */
   before: z
     .string()
     .trim()
@@ -60,22 +60,22 @@ export const previewSettings = z.object({
 })
 export type PreviewSettings = z.infer<typeof previewSettings>
 
-/** What a preview has in common with its app, by name. */
+/** Names of the resources that a preview shares with its app. */
 export const previewShares = z.object({
-  /** With the same value. */
+  /** Variables that have the same value in both. */
   variables: z.array(z.string()),
-  /** Those among them that lead to a database. */
+  /** The subset of `variables` that point to a database. */
   dataVariables: z.array(z.string()),
-  /** With a value of its own. */
+  /** Variables for which the preview has its own value. */
   ownVariables: z.array(z.string()),
   secrets: z.array(z.string()),
   buildSecrets: z.array(z.string()),
-  /** Without the one by which Traefik reaches both. */
+  /** Excludes Traefik's network. */
   networks: z.array(z.string()),
   volumes: z.array(z.string()),
-  /** The command that both run before a new version; empty: none. */
+  /** The command that both run before a new version. Empty if there is none. */
   before: z.string(),
-  /** What only the app has. */
+  /** Resources that only the app has. */
   lacks: z.object({
     variables: z.array(z.string()),
     secrets: z.array(z.string()),
@@ -88,22 +88,22 @@ export type PreviewShares = z.infer<typeof previewShares>
 export const pullRequest = z.object({
   number: z.number().int(),
   title: z.string(),
-  /** Of its page; empty where it is no web address. */
+  /** The pull request's page. Empty if it is not a web URL. */
   url: z.string(),
   by: z.string(),
   branch: z.string(),
-  /** Its newest, in full. */
+  /** The full hash of the head commit. */
   commit: z.string(),
-  /** Where the repository has its commits, as in `refs/pull/12/head`. */
+  /** The ref in the app's repository, such as `refs/pull/12/head`. */
   ref: z.string(),
   isFork: z.boolean(),
   isOpen: z.boolean(),
 })
 export type PullRequest = z.infer<typeof pullRequest>
 
-/** What the last look at an app's repository found for its previews. */
+/** The result of the last check of an app's repository for previews. */
 export const previewReport = z.object({
-  /** Why something could not be read or done; empty where all is well. */
+  /** Errors that occurred during the check. */
   problems: z.array(z.string()),
   /** Branches that should have a preview and have none. */
   missing: z.array(

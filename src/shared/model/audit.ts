@@ -1,4 +1,4 @@
-// Who did what from here, with the command line and the outcome. Kept in the database; holds no secret.
+// The audit log records who did what in Swarmdeck, with the command and the outcome. It contains no secrets.
 import { z } from 'zod'
 import { parts, serviceOfTask, type Parts } from '../access/stackParts.ts'
 
@@ -7,16 +7,16 @@ export const auditEntry = z.object({
   at: z.iso.datetime(),
   connectionId: z.string().nullable(),
   connectionName: z.string(),
-  /** The OS login of whoever runs Swarmdeck, and `desktop`, `browser` or `rest`. */
+  /** The name of the caller. On the desktop, this is the OS user. */
   who: z.string(),
   via: z.enum(['desktop', 'browser', 'rest']),
-  /** As in `service.scale` or `connection.add`. */
+  /** For example, `service.scale` or `connection.add`. */
   what: z.string(),
   target: z.string(),
-  /** One clause, as in `scaled to 5 replicas`. */
+  /** One clause, such as `scaled to 5 replicas`. */
   text: z.string(),
   command: z.string().nullable(),
-  /** `running` until it converged, failed, …; `refused` where it never began. */
+  /** `refused` means that the action never started. */
   outcome: z.enum([
     'running',
     'done',

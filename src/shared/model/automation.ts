@@ -1,18 +1,20 @@
-// Rules: an action that runs again and again by itself, when it runs, and what came of it.
+// Automation rules, their triggers and their run history.
 import { z } from 'zod'
 import { action, partsOf } from '../actions/index.ts'
 import type { Parts } from '../access/stackParts.ts'
 import { commandResult } from './operation.ts'
 
-/** When something is due, by the clock of a place. */
 export const schedule = z.object({
-  /** As in `weekdays at 08:00`; a cron expression stays as it was typed. */
+  /** Display text, such as `weekdays at 08:00`. A cron expression is kept as it was entered. */
   words: z.string(),
-  /** The same for the clock: minute, hour, day of the month, month, day of the week. */
+  /** Fields: minute, hour, day of the month, month, day of the week. */
   cron: z.string(),
-  /** As in `Europe/Berlin`. */
+  /** For example, `Europe/Berlin`. */
   timeZone: z.string(),
-  /** For intervals that cron cannot express. `days`: only every nth day of `cron` counts. `minutes`: replaces `cron`. Both count from `start`. */
+  /**
+   * For intervals that cron cannot express, counted from `start`. With `days`, `cron` applies only on every nth
+   * day. With `minutes`, the interval replaces `cron`.
+   */
   interval: z
     .object({
       unit: z.enum(['days', 'minutes']),
@@ -23,14 +25,14 @@ export const schedule = z.object({
 })
 export type Schedule = z.infer<typeof schedule>
 
-/** Replicas of one service that follow what its tasks use. */
+/** Autoscaling: adjusts a service's replica count to the resource usage of its tasks. */
 export const byLoad = z
   .object({
     kind: z.literal('load'),
-    /** Of what one task may use: its limit, else all of its node. */
+    /** Measured relative to the task's limit, or to the node's capacity if there is no limit. */
     figure: z.enum(['cpu', 'memory']),
-    /** Percent, the mean of all tasks. */
-    target: z.number().int().min(5, 'Enter 5 to 95.').max(95, 'Enter 5 to 95.'),
+    /** The target usage in percent, averaged over all tasks. */
+    target: z.number().int().min(5, 'Enter a number from 5 to 95.').max(95, 'Enter a number from 5 to 95.'),
     min: z.number().int().min(1, 'Enter at least 1.').max(1000),
     max: z.number().int().min(1, 'Enter at least 1.').max(1000),
   })
@@ -44,19 +46,19 @@ const when = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('schedule'),
     ...schedule.shape,
-    /** Whether a run that was due while nothing watched is made up for, once. */
+    /** Whether to run once to make up for runs that were missed while Swarmdeck was not running. */
     catchUp: z.boolean().default(true),
-    /** The rule goes once it has succeeded. */
+    /** Removes the rule after its first successful run. */
     once: z.boolean().optional(),
   }),
-  /** An alert of this rule begins on the cluster. */
+  /** Fires when this alert rule opens an alert on the cluster. */
   z.object({ kind: z.literal('alert'), rule: z.string() }),
   byLoad,
-  /** The branch that a stack was deployed from has new commits, which change files of the stack. */
+  /** Fires when new commits on a stack's branch change its files. */
   z.object({ kind: z.literal('commit') }),
 ])
 
-/** How far alerts were answered. Either alone would not do: clocks are put back, and ids of deleted alerts are used again. */
+/** The last handled alert. Both fields are needed: clocks can go back, and deleted alerts' IDs are reused. */
 const alertMark = z.object({ id: z.number().int(), since: z.iso.datetime() })
 export type AlertMark = z.infer<typeof alertMark>
 
@@ -79,7 +81,7 @@ export const ruleProblem = z.object({
       'unknown',
     ])
     .catch('unknown'),
-  /** For people. Code must not compare it. */
+  /** Display text. Code must not compare it. */
   text: z.string(),
   since: z.iso.datetime(),
 })
@@ -88,13 +90,13 @@ export type RuleProblem = z.infer<typeof ruleProblem>
 export const automationRule = z.object({
   id: z.string(),
   connectionId: z.string(),
-  /** As in `Scale web to 8`. */
+  /** For example, `Scale web to 8`. */
   name: z.string().trim().min(1, 'Enter a name.').max(200),
   on: z.boolean(),
   when,
-  /** One after the other, whatever becomes of those before. */
+  /** Run in order, even if an earlier action fails. */
   actions: z.array(action).min(1).max(200),
-  /** What becomes of a run that is due while the last one goes on. */
+  /** What to do if a run is due while the previous one is still in progress. */
   overlap: z.enum(['skip', 'wait']).default('skip'),
   /** Who created the rule. */
   by: z.string(),
@@ -102,11 +104,11 @@ export const automationRule = z.object({
   changedBy: z.string().optional(),
   /** The owner's token. Null if the owner used no named token; missing in rules stored by earlier releases. */
   tokenId: z.string().nullable().optional(),
-  /** Labels of a service ask for it: it is changed there. */
+  /** The rule is defined by service labels and must be changed there. */
   fromLabels: z.boolean().default(false),
   /** Why the rule cannot do its work, such as an unreachable repository. */
   problem: ruleProblem.nullable().default(null),
-  /** Of a rule that waits for an alert. */
+  /** Set only for rules with an alert trigger. */
   answered: alertMark.optional(),
 })
 export type AutomationRule = z.infer<typeof automationRule>
@@ -122,7 +124,7 @@ export const automationDraft = automationRule.omit({
 })
 export type AutomationDraft = z.infer<typeof automationDraft>
 
-/** What it is about. One that waits for alerts hears of all stacks. */
+/** The resources that a rule affects. An alert trigger cannot be scoped, because it sees all stacks. */
 export const partsOfRule = (rule: Pick<AutomationRule, 'when' | 'actions'>): Parts =>
   rule.when.kind === 'alert' ? null : partsOf(rule.actions)
 
@@ -130,37 +132,37 @@ export const automationRun = z.object({
   id: z.number().int(),
   ruleId: z.string(),
   ruleName: z.string(),
-  /** What started the run. `catchUp`: the schedule, late. `unknown`: stored by an earlier or a later release. */
+  /** What started the run. `catchUp`: a missed scheduled run. `unknown`: stored by an earlier or a later release. */
   trigger: z.enum(['schedule', 'catchUp', 'manual', 'alert', 'load', 'commit', 'unknown']).catch('unknown'),
-  /** The trigger for people, such as `by hand` or the text of the alert. */
+  /** The trigger as display text, such as the text of the alert. */
   why: z.string(),
-  /** The one that it was to deploy. */
+  /** The commit that the run tried to deploy. */
   commit: z.string().optional(),
   beganAt: z.iso.datetime(),
   endedAt: z.iso.datetime().nullable(),
-  /** `skipped`: the last one still went on. `missed`: nothing watched when it was due. */
+  /** `skipped`: the previous run was still in progress. `missed`: Swarmdeck was not running at the due time. */
   outcome: z.enum(['running', 'done', 'failed', 'skipped', 'missed']),
   /** Why the run failed or was skipped. Runs stored by earlier releases have no code. */
   code: z
     .enum(['actionFailed', 'timeout', 'interrupted', 'cancelled', 'conflict', 'overlap', 'noCapacity'])
     .optional()
     .catch(undefined),
-  /** Of the first command or job that failed. */
+  /** The exit code of the first command or job that failed. */
   exitCode: z.number().int().optional(),
-  /** How it ended, one clause. */
+  /** A one-clause summary of the outcome. */
   detail: z.string(),
-  /** The last lines of what it did. */
+  /** The last lines of the run's log. */
   log: z.array(z.string()),
   /** The output of its commands. Viewers do not get it. */
   results: z.array(commandResult).optional(),
-  /** What kept it from its commit may pass: it is tried again. */
+  /** The failure may be temporary, so the commit will be retried. */
   again: z.boolean().optional(),
 })
 export type AutomationRun = z.infer<typeof automationRun>
 
-/** A rule as it stands. */
+/** A rule with its current status. */
 export const automationState = automationRule.extend({
-  /** Null where it is off, or waits for an alert. */
+  /** Null if the rule is disabled or has no schedule. */
   nextAt: z.iso.datetime().nullable(),
   last: automationRun.nullable(),
   /** The last finished run failed. Unlike `last`, this holds while the next run is in progress. */
@@ -168,10 +170,10 @@ export const automationState = automationRule.extend({
 })
 export type AutomationState = z.infer<typeof automationState>
 
-/** What a rule by load would have done in the past; both in replicas, for each of the times. */
+/** Simulates an autoscaling rule on past metrics. `needed` and `replicas` have one value per timestamp. */
 export const loadPreview = z.object({
   times: z.array(z.number()),
-  /** How many tasks the load would have filled to the target; null where nothing was recorded. */
+  /** The number of tasks needed to meet the target. Null if there are no metrics for that time. */
   needed: z.array(z.number().nullable()),
   replicas: z.array(z.number().int()),
 })

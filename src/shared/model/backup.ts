@@ -1,36 +1,36 @@
-// Backups: copies of volumes and databases that are kept away from their node.
+// Backups of volumes and databases, stored off the node.
 import { z } from 'zod'
 import { reference } from '../actions/describe.ts'
 
-/** How data is read: databases by their own tools, everything else as files. `mysql` is MariaDB, too. */
+/** Databases are dumped with their own tools, and volumes are copied as files. `mysql` includes MariaDB. */
 export const dataKind = z.enum(['volume', 'postgres', 'mysql', 'mongodb', 'redis'])
 export type DataKind = z.infer<typeof dataKind>
 
-/** Data of a cluster: a volume on a node, or the database of a service, wherever its task runs. */
+/** Identifies a volume on a specific node, or a service's database on whichever node it runs. */
 export const dataSource = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('volume'), volume: reference, node: reference }),
   z.object({ kind: z.literal('database'), service: reference }),
 ])
 export type DataSource = z.infer<typeof dataSource>
 
-/** Data that a backup can hold, as it is found in a cluster. */
+/** A volume or database in the cluster that can be backed up. */
 export const clusterData = z.object({
   source: dataSource,
   kind: dataKind,
-  /** The volume's name, or that of the database's service: its copies have the same. */
+  /** The name of the volume or database service. Its backups have the same name. */
   name: z.string(),
-  /** Those that use it, by name. */
+  /** Names of the services that use the data. */
   services: z.array(z.string()),
   stack: z.string().nullable(),
-  /** Host name of the node that has it; null for a database that does not run. */
+  /** The hostname of the node with the data. Null for a database that is not running. */
   node: z.string().nullable(),
-  /** What the first of its services runs; null where containers alone use it. */
+  /** The image of the first service. Null if only standalone containers use the data. */
   image: z.string().nullable(),
-  /** Of the database, as its image's tag says it; null for volumes and images without a tag. */
+  /** The database version from the image tag. Null for volumes and untagged images. */
   version: z.string().nullable(),
-  /** Where its node told it. A database's is that of its volumes. */
+  /** Null if the node did not report it. For a database, this is the size of its volumes. */
   sizeBytes: z.number().nullable(),
-  /** By the label `swarmdeck.backup=false` on the volume, or on all its services. */
+  /** Set by the label `swarmdeck.backup=false` on the volume or on all of its services. */
   excluded: z.boolean(),
   /** The normalized address of an NFS or CIFS volume. `node` is then only one of the nodes that can read it. */
   share: z.string().nullish(),
@@ -45,23 +45,23 @@ export const unsupportedMount = z.object({
   /** The host path of a bind mount, or the name of a cluster volume. */
   source: z.string().nullable(),
   target: z.string(),
-  /** By the service label `swarmdeck.backup=false`. */
+  /** Set by the service label `swarmdeck.backup=false`. */
   excluded: z.boolean(),
 })
 export type UnsupportedMount = z.infer<typeof unsupportedMount>
 
-/** How the last tested restore of a copy went. */
+/** The result of a backup's last test restore. */
 export const copyTest = z.object({
   at: z.iso.datetime(),
   passed: z.boolean(),
-  /** One clause: what it held, as in `3 databases with 42 tables`, or what failed. */
+  /** A summary of the contents, such as `3 databases with 42 tables`, or of the failure. */
   detail: z.string(),
   /** The error code of a failure. Absent in manifests of earlier versions, whose `detail` may quote user data. */
   code: z.string().optional(),
 })
 export type CopyTest = z.infer<typeof copyTest>
 
-/** What lies beside each copy as `….json`, so that it can be understood and restored without this program. */
+/** Stored as a .json file next to each backup, so that it can be restored without Swarmdeck. */
 export const backupManifest = z.object({
   format: z.literal(1),
   kind: dataKind,
@@ -72,14 +72,14 @@ export const backupManifest = z.object({
   dataId: z.string().optional(),
   /** The rule that made the backup. Absent in manual backups. */
   ruleId: z.string().optional(),
-  /** What is copied again and again under one name: the volume's, or the database's service. */
+  /** The name of the volume or database service. All of its backups share this name. */
   name: z.string(),
   service: z.string().nullable(),
   /** The node's name. */
   node: z.string(),
-  /** What the service ran; a tested restore runs it again. */
+  /** The service's image, which a test restore runs. */
   image: z.string().nullable(),
-  /** With its driver, options without passwords, and labels; null for databases. */
+  /** Passwords are removed from the options. Null for databases. */
   volume: z
     .object({
       name: z.string(),
@@ -93,13 +93,13 @@ export const backupManifest = z.object({
   createdAt: z.iso.datetime(),
   /** Before compression. */
   bytes: z.number(),
-  /** The file beside the manifest: its name, size and SHA-256. */
+  /** The name, size and SHA-256 of the data file next to the manifest. */
   file: z.string(),
   storedBytes: z.number(),
   sha256: z.string(),
-  /** By the age format (`age -d`). */
+  /** Uses the age format. Decrypt with `age -d`. */
   encrypted: z.boolean(),
-  /** It holds no files, tables, documents or keys. */
+  /** True if the backup contains no files, tables, documents or keys. */
   empty: z.boolean().optional(),
   /** The last test or restore of this backup. */
   tested: copyTest.optional(),

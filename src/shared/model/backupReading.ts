@@ -1,11 +1,11 @@
-// The data of a cluster with its backups, as the page Backups shows it.
+// A cluster's data and its backups, as shown on the Backups page.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { backupManifest, clusterData, fileProblem, unsupportedMount } from './backup.ts'
 import { backupDestination } from './backupDestination.ts'
 import { nodeReading } from './volume.ts'
 
-/** `path` is that of its manifest at the destination: what actions name it by. */
+/** Actions identify a backup by `path`, the path of its manifest at the destination. */
 export const copySummary = backupManifest
   .pick({
     createdAt: true,
@@ -57,7 +57,7 @@ export const backedData = clusterData.extend({
     'excluded',
     'unused',
   ]),
-  /** What is wrong and why, in one or two sentences; null where nothing is. */
+  /** Explains the problem in one or two sentences. Null if there is none. */
   why: z.string().nullable(),
   /** Null for backups of this swarm. Otherwise the other swarm's name, which may equal this cluster's name. */
   cluster: z.string().nullable(),
@@ -68,11 +68,11 @@ export const backedData = clusterData.extend({
 })
 export type BackedData = z.infer<typeof backedData>
 
-/** As it was last seen; while it cannot be reached, the list of its copies is that of then. */
+/** The last known state. While the destination is unreachable, its last listing is used. */
 export const destinationState = backupDestination.extend({
   seenAt: z.iso.datetime().nullable(),
   problem: appErrorData.nullable(),
-  /** Of all clusters. */
+  /** The number of backups, across all clusters. */
   copies: z.number().int(),
   storedBytes: z.number(),
 })

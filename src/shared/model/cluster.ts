@@ -1,4 +1,4 @@
-// The cluster as a whole: identity, live changes, health and figures.
+// Cluster-wide identity, live changes, health and statistics.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { action } from '../actions/index.ts'
@@ -26,12 +26,12 @@ export const clusterInfo = z.object({
   subnetSize: z.number().int(),
   dataPathPort: z.number().int(),
   taskHistory: z.number().int(),
-  /** Seconds that the manager's clock is ahead of this machine's; 0 where they are only moments apart. */
+  /** Seconds by which the manager's clock is ahead of this computer's. 0 if the difference is negligible. */
   clockAhead: z.number().int(),
 })
 export type ClusterInfo = z.infer<typeof clusterInfo>
 
-/** One finding about a cluster: why it is not healthy, or what is going on in it. `link` names the object to open. */
+/** A problem or an ongoing activity in a cluster. `link` is the object to open for details. */
 export const healthReason = z.object({
   severity: z.enum(['degraded', 'critical']),
   kind: z.enum([
@@ -68,15 +68,15 @@ export const healthReason = z.object({
   ]),
   /** Identifies a finding that has no `link`. For a share, it is the server. */
   subject: z.string().optional(),
-  /** One clause, as in `shop_search runs 2 of 3 replicas`. */
+  /** A one-clause summary, such as how many of a service's replicas are running. */
   text: z.string(),
-  /** The cause in words where known, as in `no node fits the third`. */
+  /** The cause in plain language, if known. */
   because: z.string().nullable(),
-  /** What it rests on, in the engine's own words. */
+  /** Docker's own message that supports the finding. */
   evidence: z.string().nullable(),
   /** What to do about it, in one or two sentences. */
   remedy: z.string().nullable(),
-  /** An action that would help, with the words of its button. */
+  /** A suggested action and its button label. */
   action: z.object({ label: z.string(), action }).nullable(),
   link: z.object({ kind: z.enum(['node', 'service']), id: z.string(), name: z.string() }).nullable(),
 })
@@ -84,12 +84,12 @@ export type HealthReason = z.infer<typeof healthReason>
 
 export const clusterHealth = z.object({
   /**
-   * `critical`: quorum lost, a node down or cut off, or a service that crash loops or has nothing running. `degraded`: less than
-   * asked.
+   * `critical`: quorum is lost, a node is down or isolated, or a service is crash looping or has no running tasks.
+   * `degraded`: less is running than desired.
    */
   overall: z.enum(['healthy', 'degraded', 'critical']),
   reasons: z.array(healthReason),
-  /** What happens on purpose and passes: updates, drains. Does not lower `overall`. */
+  /** Intentional, temporary activity such as updates and drains. Does not affect `overall`. */
   ongoing: z.array(healthReason),
   quorum: z.object({ managers: z.number().int(), reachable: z.number().int(), needed: z.number().int() }),
   /** ISO time of the state this was computed from. */
@@ -115,7 +115,7 @@ export const clusterStatistics = z.object({
     jobs: z.number().int(),
   }),
   replicas: z.object({ desired: z.number().int(), running: z.number().int() }),
-  /** By engine state, only those present. */
+  /** Counts by Docker task state. States with no tasks are omitted. */
   tasks: z.object({ total: z.number().int(), byState: z.record(z.string(), z.number().int()) }),
   stacks: z.number().int(),
   networks: z.number().int(),
@@ -126,9 +126,8 @@ export const clusterStatistics = z.object({
 export type ClusterStatistics = z.infer<typeof clusterStatistics>
 
 /**
- * One change of a cluster's live picture. `reset` begins a fresh one (first answer, or after a reconnect): whatever was
- * known before is dropped. `link` carries the link's state; while it is not `connected` the picture is old and is
- * shown as such.
+ * An incremental update to a cluster's live state. `reset` discards all earlier state, and is set on the first
+ * update and after a reconnect. While `link` is not `connected`, the state is stale and is shown as such.
  */
 export const clusterChange = z.object({
   reset: z.boolean(),
@@ -136,7 +135,7 @@ export const clusterChange = z.object({
   synced: z.boolean(),
   asOf: z.iso.datetime().nullable(),
   link: linkState.optional(),
-  /** The link is up but there is no swarm to show (worker, no swarm, locked, quorum lost); null once there is. */
+  /** Set if the connection works but no swarm is available (worker, no swarm, locked, quorum lost). */
   problem: appErrorData.nullable().optional(),
   info: clusterInfo.optional(),
   health: clusterHealth.optional(),
@@ -156,19 +155,19 @@ export const clusterChange = z.object({
 })
 export type ClusterChange = z.infer<typeof clusterChange>
 
-/** A saved connection with its link and a glance at the cluster behind it, for cards and badges. */
+/** The state of a saved connection and a summary of its cluster, for cards and badges. */
 export const connectionGlance = z.object({
   connectionId: z.string(),
   link: linkState,
   problem: appErrorData.nullable(),
   overall: z.enum(['healthy', 'degraded', 'critical']).nullable(),
-  /** One line, as in `shop_search runs 2 of 3; node7 drains`. */
+  /** The findings in one line. */
   summary: z.string().nullable(),
   /** The most serious finding. */
   worst: healthReason.nullable(),
-  /** ISO time since which it is in trouble or out of reach; null where it is well or nobody asked for it. */
+  /** When the cluster became unhealthy or unreachable. Null if it is healthy or was never connected. */
   since: z.iso.datetime().nullable(),
-  /** The disk with the least room, as measured last; null where none was measured. */
+  /** From the last measurement. Null if no disk has been measured. */
   fullestDisk: z.object({ node: z.string(), percent: z.number(), at: z.iso.datetime() }).nullable(),
   figures: z
     .object({
@@ -185,23 +184,23 @@ export const connectionGlance = z.object({
 export type ConnectionGlance = z.infer<typeof connectionGlance>
 
 /**
- * Something that happened in the swarm, in words: an event of the engine; tasks of a service that ended unasked (`task`, `exit`);
- * or a time of which nothing is known (`record`, `gap`, from `attributes.since` to `at`), the first of which has no beginning.
+ * A Docker event, an unexpected task exit (type `task`, action `exit`), or a gap in the recording (type `record`,
+ * action `gap`). A gap lasts from `attributes.since` to `at`. The first gap has no start time.
  */
 export const swarmEvent = z.object({
-  /** Unique within a swarm. Exits in a row are one event, told again with each. */
+  /** Unique within a swarm. Consecutive exits share one event, which is emitted again for each exit. */
   id: z.string(),
-  /** By the clock of this machine. */
+  /** Uses this computer's clock. */
   at: z.iso.datetime(),
   type: z.enum(['service', 'node', 'secret', 'config', 'network', 'task', 'record', 'other']),
   action: z.string(),
   actorId: z.string(),
   actorName: z.string(),
-  /** One clause without the actor's name, as in `update started` or `set to drain`. */
+  /** One clause without the actor's name, such as `update started` or `set to drain`. */
   text: z.string(),
   tone: z.enum(['ok', 'busy', 'warn', 'bad', 'hold', 'done', 'idle']),
   attributes: z.record(z.string(), z.string()),
-  /** What an update changed, as in `image web:1.0 → web:2.0`; values that may be secret are left out. */
+  /** The changes in an update, such as `image web:1.0 → web:2.0`. Possibly secret values are omitted. */
   changes: z.array(z.string()).optional(),
 })
 export type SwarmEvent = z.infer<typeof swarmEvent>

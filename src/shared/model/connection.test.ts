@@ -1,8 +1,7 @@
-// What a connection shows of itself.
 import { expect, it } from 'vitest'
 import { connection } from './connection.ts'
 
-it('never shows a password or a passphrase, whatever it is given', () => {
+it('strips all passwords and passphrases from a connection', () => {
   const shown = connection.parse({
     id: 'c1',
     name: 'prod',

@@ -1,24 +1,24 @@
-// A saved way to reach one engine, and the state of the link to it.
+// Saved connections to a Docker Engine, and their state.
 import { z } from 'zod'
 import { role } from '../access/access.ts'
 import { appErrorData } from '../errors.ts'
 import { hostName as host, login as user, portNumber as port } from '../network/sshAddress.ts'
 
-/** How to prove who we are. Secrets are only ever inputs: they go into the secret store, never back out. */
+/** Secrets are write-only: they go into the secret store and are never returned. */
 export const sshAuth = z.discriminatedUnion('kind', [
-  /** Like the ssh command: the agent, then the key files that ~/.ssh/config names or the usual ones. */
+  /** Like the ssh command: tries the agent, then the key files from ~/.ssh/config or the default ones. */
   z.object({ kind: z.literal('auto') }),
   /** Only the agent (SSH_AUTH_SOCK, or Pageant / the OpenSSH pipe on Windows). */
   z.object({ kind: z.literal('agent') }),
-  /** One private key file, with a passphrase where it is encrypted. `~` is expanded in main. */
+  /** A private key file, with a passphrase if it is encrypted. The main process expands `~`. */
   z.object({
     kind: z.literal('key'),
     path: z.string().trim().min(1, 'Choose a private key file.'),
     passphrase: z.string().nullish(),
   }),
-  /** A password; answered to keyboard-interactive too when the server asks one hidden question. */
+  /** Also used for keyboard-interactive authentication if the server sends a single hidden prompt. */
   z.object({ kind: z.literal('password'), password: z.string().nullish() }),
-  /** keyboard-interactive: the server's questions are shown and answered by the user (one-time codes). */
+  /** Keyboard-interactive: the user responds to the server's prompts, such as for one-time codes. */
   z.object({ kind: z.literal('interactive') }),
 ])
 export type SshAuth = z.infer<typeof sshAuth>
@@ -29,7 +29,7 @@ export const fingerprint = z
   .trim()
   .regex(
     /^SHA256:[A-Za-z0-9+/]{43}=?$/,
-    'A fingerprint reads SHA256: and 43 characters, as ssh-keygen -l prints it.',
+    'Enter SHA256: followed by 43 characters, as printed by ssh-keygen -l.',
   )
 
 export const sshHop = z.object({
@@ -37,21 +37,21 @@ export const sshHop = z.object({
   port: port.default(22),
   user,
   auth: sshAuth.default({ kind: 'auto' }),
-  /** Pins this key for this connection; known_hosts still may forbid it (changed, revoked). */
+  /** Pins the host key. It is still rejected if known_hosts lists it as revoked or has a different key. */
   hostKey: fingerprint.nullish(),
 })
 export type SshHop = z.infer<typeof sshHop>
 
-/** Where a secret is asked for by hop, this is the password for sudo on the target itself. */
+/** The special hop index for the sudo password on the target host. */
 export const sudoHop = -1
 
 const oneLine = /^[^\r\n]*$/
-const notOneLine = 'The password for sudo has one line.'
+const notOneLine = 'The sudo password cannot contain line breaks.'
 
-/** What sudo asks for, where that is not the password of the login. */
+/** Needed only if it differs from the login password. */
 const sudoPassword = z.string().regex(oneLine, notOneLine).nullish()
 
-/** Of a secret that is given by hop: refuses what sudo would not read whole. */
+/** sudo reads only the first line of a password. */
 export function refuseLinesForSudo(
   { hop, secret }: { readonly hop?: number | undefined; readonly secret: string },
   context: z.RefinementCtx,
@@ -70,19 +70,19 @@ export const endpoint = z.discriminatedUnion('kind', [
   /** An engine behind sshd, through zero or more jump hosts in order. */
   sshHop.extend({
     kind: z.literal('ssh'),
-    jump: z.array(sshHop).max(8, 'At most 8 jump hosts.').default([]),
-    /** The engine's socket on the far machine. */
+    jump: z.array(sshHop).max(8, 'Use at most 8 jump hosts.').default([]),
+    /** The Docker socket on the remote host. */
     socket: z.string().trim().min(1).default('/var/run/docker.sock'),
     sudoPassword,
   }),
-  /** An engine on TCP with TLS; paths of PEM files. */
+  /** Docker over TCP with TLS. `ca`, `cert` and `key` are paths of PEM files. */
   z
     .object({
       kind: z.literal('tls'),
       host,
       port: port.default(2376),
       ca: z.string().trim().min(1, 'Choose the CA file.'),
-      /** With `key`, the client's; both empty for an engine that asks for none. */
+      /** The client certificate and key. Both are empty if Docker does not require client authentication. */
       cert: z.string().trim().default(''),
       key: z.string().trim().default(''),
     })
@@ -109,8 +109,8 @@ export const connectionName = z
   .string()
   .trim()
   .min(1, 'Give the connection a name.')
-  .max(60, 'A name has at most 60 characters.')
-  .regex(/^[^/\\\p{Cc}]+$/u, 'A name has no slashes or control characters.')
+  .max(60, 'The name must be at most 60 characters.')
+  .regex(/^[^/\\\p{Cc}]+$/u, 'The name cannot contain slashes or control characters.')
 
 export const connectionDraft = z.object({
   name: connectionName,
@@ -120,7 +120,7 @@ export const connectionDraft = z.object({
 export type ConnectionDraft = z.infer<typeof connectionDraft>
 export type ConnectionDraftInput = z.input<typeof connectionDraft>
 
-/** Where a connection's secrets are: nothing needed, sealed by the OS, in memory until the app closes, or missing. */
+/** `none`: no secrets are needed. `saved`: encrypted by the OS. `session`: in memory until Swarmdeck exits. */
 export const secretState = z.enum(['none', 'saved', 'session', 'missing'])
 export type SecretState = z.infer<typeof secretState>
 
@@ -129,7 +129,6 @@ const withoutSecret = (auth: SshAuth): SshAuth => {
   return auth.kind === 'password' ? { kind: 'password', password: null } : auth
 }
 
-/** The endpoint with every password and passphrase taken out. */
 export function withoutSecrets(from: Endpoint): Endpoint {
   if (from.kind !== 'ssh' && from.kind !== 'local') return from
   const { sudoPassword: _, ...bare } = from
@@ -138,27 +137,27 @@ export function withoutSecrets(from: Endpoint): Endpoint {
   return { ...bare, auth: withoutSecret(bare.auth), jump }
 }
 
-/** A connection as it may leave main: `passphrase` and `password` are always absent (null), by construction. */
+/** The form that is safe to send to clients. The schema itself sets `passphrase` and `password` to null. */
 export const connection = z.object({
   id: z.string(),
   name: z.string(),
   readOnly: z.boolean(),
-  /** What whoever asks may do there; left out: everything. */
+  /** The caller's role on this cluster. If omitted, the caller has full access. */
   role: role.optional(),
-  /** The stacks that whoever asks is limited to; left out: all. */
+  /** The stacks that the caller is limited to. If omitted, there is no limit. */
   stacks: z.array(z.string()).optional(),
   endpoint: endpoint.transform(withoutSecrets),
   demo: z.boolean(),
-  /** One line for people, as in `ssh deploy@10.20.0.11 through bastion.ams`. */
+  /** Display text, such as `ssh deploy@10.20.0.11 through bastion.ams`. */
   address: z.string(),
   secrets: secretState,
   createdAt: z.iso.datetime(),
-  /** The swarm it led to last; left out where it never led to a manager. */
+  /** The swarm that it last connected to. Omitted if it has never reached a manager. */
   swarmId: z.string().optional(),
 })
 export type Connection = z.infer<typeof connection>
 
-/** What the link rests on: which transport carries the engine's HTTP. */
+/** The transport that carries Docker API requests. */
 export const linkVia = z.enum([
   'socket',
   'tls',
@@ -169,17 +168,17 @@ export const linkVia = z.enum([
 ])
 export type LinkVia = z.infer<typeof linkVia>
 
-/** The saved manager cannot be used now, so the link leads to another manager of the same swarm until it can. */
+/** While the saved manager is unavailable, the connection uses another manager of the same swarm. */
 const failover = z.object({
-  /** Host name of the saved manager; the connection's name where that is not known. */
+  /** The saved manager's hostname, or the connection name if that is unknown. */
   from: z.string(),
   /** Host name of the manager in use. */
   to: z.string(),
-  /** One line for people, as in `root@10.20.0.12`. */
+  /** Display text, such as `root@10.20.0.12`. */
   address: z.string(),
-  /** Whether the saved manager's engine answers. */
+  /** Whether Docker on the saved manager is responding. */
   answers: z.boolean(),
-  /** Why the saved manager is not used; null where it works again, and the link returns to it shortly. */
+  /** Why the saved manager is not used. Null if it has recovered and the connection is about to switch back. */
   error: appErrorData.nullable(),
 })
 export type Failover = z.infer<typeof failover>
@@ -188,7 +187,7 @@ export type Failover = z.infer<typeof failover>
 const unusableManager = z.object({ nodeId: z.string(), name: z.string(), error: appErrorData })
 export type UnusableManager = z.infer<typeof unusableManager>
 
-/** What a server asks before it lets somebody in. */
+/** A keyboard-interactive prompt from an SSH server. */
 export const serverQuestion = z.object({
   askId: z.string(),
   host: z.string(),
@@ -197,13 +196,13 @@ export const serverQuestion = z.object({
 })
 export type ServerQuestion = z.infer<typeof serverQuestion>
 
-/** The link to one engine at this moment. Times are ISO, `latencyMs` in milliseconds. */
+/** The current state of a connection to a Docker Engine. */
 export const linkState = z.discriminatedUnion('state', [
-  /** Nobody asked for it yet, or the user disconnected. */
+  /** Not connected yet, or disconnected by the user. */
   z.object({ state: z.literal('idle') }),
-  /** First contact: `step` says in words what is being tried. */
+  /** The first attempt. `step` describes its progress. */
   z.object({ state: z.literal('connecting'), since: z.iso.datetime(), step: z.string() }),
-  /** The server asks (keyboard-interactive): answer with `connections.answer`. */
+  /** The server sent a keyboard-interactive prompt. Respond with `connections.answer`. */
   z.object({ state: z.literal('asking'), since: z.iso.datetime(), ...serverQuestion.shape }),
   z.object({
     state: z.literal('connected'),
@@ -212,11 +211,11 @@ export const linkState = z.discriminatedUnion('state', [
     latencyMs: z.number().nullable(),
     engineVersion: z.string(),
     apiVersion: z.string(),
-    /** When the first certificate of a TLS connection ends. */
+    /** The earliest certificate expiry of a TLS connection. */
     certificateUntil: z.iso.datetime().optional(),
     failover: failover.optional(),
   }),
-  /** Was connected; a next attempt comes by itself. What is on the screen is as of `lastLiveAt`. */
+  /** The connection was lost and is retried automatically. The displayed data is as of `lastLiveAt`. */
   z.object({
     state: z.literal('reconnecting'),
     since: z.iso.datetime(),
@@ -227,14 +226,14 @@ export const linkState = z.discriminatedUnion('state', [
     /** The other managers, once none of them could take over. */
     others: z.array(unusableManager).optional(),
   }),
-  /** Could not connect; `nextTryAt` is null where trying again unchanged cannot help (wrong password, changed key). */
+  /** `nextTryAt` is null if a retry cannot help, for example after a wrong password or a changed host key. */
   z.object({
     state: z.literal('failed'),
     since: z.iso.datetime(),
     lastLiveAt: z.iso.datetime().nullable(),
     nextTryAt: z.iso.datetime().nullable(),
     error: appErrorData,
-    /** As above. */
+    /** See `reconnecting`. */
     others: z.array(unusableManager).optional(),
   }),
 ])
@@ -246,25 +245,23 @@ interface Pictured {
   readonly link: LinkState
 }
 type Connected = Extract<LinkState, { readonly state: 'connected' }>
-/** Whether the picture follows its cluster at this moment: what it says is so, and the cluster can be told something. */
+/** True if the state is up to date and the cluster can accept commands. */
 export const isLive = <Picture extends Pictured>(
   picture: Picture | null | undefined,
 ): picture is Picture & { readonly link: Connected } =>
   picture?.synced === true && picture.problem === null && picture.link.state === 'connected'
 
-/** A place found on this machine that could be added: a local engine, a docker context, a Host of ~/.ssh/config. */
+/** An endpoint found on this computer: a local engine, a Docker context or a host in ~/.ssh/config. */
 export const foundPlace = z.object({
   source: z.enum(['local', 'context', 'sshConfig']),
   name: z.string(),
   address: z.string(),
-  /** What adding it would save. */
   endpoint,
   /** The id of a connection that already reaches it. */
   savedAs: z.string().nullable(),
 })
 export type FoundPlace = z.infer<typeof foundPlace>
 
-/** What a test of a connection found. */
 export const connectionTest = z.object({
   via: linkVia,
   latencyMs: z.number(),
@@ -273,7 +270,7 @@ export const connectionTest = z.object({
   nodeName: z.string(),
   swarm: z.enum(['manager', 'worker', 'none', 'locked']),
   swarmId: z.string().nullable(),
-  /** The id of a saved connection to the same swarm; left out where there is none. */
+  /** The ID of an existing connection to the same swarm, if any. */
   savedAs: z.string().optional(),
 })
 export type ConnectionTest = z.infer<typeof connectionTest>

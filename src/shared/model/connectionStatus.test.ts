@@ -1,4 +1,3 @@
-// A badge says at a glance how a cluster stands, and never calls one well that nobody reaches.
 import { expect, test } from 'vitest'
 import type { AppErrorData } from '../errors.ts'
 import type { ConnectionGlance } from './cluster.ts'
@@ -41,14 +40,14 @@ const glance = (part: Partial<ConnectionGlance>): ConnectionGlance => ({
   ...part,
 })
 
-test('a cluster out of reach is not shown as well, though it was well when last seen', () => {
+test('an unreachable cluster is not shown as healthy, even if it was healthy when last seen', () => {
   expect(glanceStatus(glance({ link: failed('ssh.unreachable', at) }))).toEqual({
     status: 'bad',
-    word: 'Out of reach',
+    word: 'Unreachable',
   })
 })
 
-test('a key to compare or a secret to enter waits for the user', () => {
+test('an unknown host key needs user input, and a changed host key is a failure', () => {
   expect(glanceStatus(glance({ link: failed('ssh.hostKeyUnknown') })).status).toBe('warn')
   expect(glanceStatus(glance({ link: failed('ssh.hostKeyChanged') }))).toEqual({
     status: 'bad',
@@ -56,26 +55,26 @@ test('a key to compare or a secret to enter waits for the user', () => {
   })
 })
 
-test('an engine without a swarm is no healthy cluster, and no broken one either', () => {
+test('an engine without a swarm is neither healthy nor failed', () => {
   expect(glanceStatus(glance({ overall: null, problem: error('swarm.none') }))).toEqual({
     status: 'idle',
-    word: 'In no swarm',
+    word: 'Not in a swarm',
   })
   expect(glanceStatus(glance({ overall: null, problem: error('swarm.notManager') })).status).toBe('idle')
 })
 
-test('a locked manager waits for the user, a lost quorum is bad', () => {
+test('a locked manager is on hold, and a lost quorum is an error', () => {
   expect(glanceStatus(glance({ overall: null, problem: error('swarm.locked') }))).toEqual({
     status: 'hold',
     word: 'Locked',
   })
   expect(glanceStatus(glance({ overall: null, problem: error('swarm.noQuorum') }))).toEqual({
     status: 'bad',
-    word: 'Without a majority',
+    word: 'No quorum',
   })
 })
 
-test('all connections add up in one line', () => {
+test('summarizes all connections in one line', () => {
   expect(
     glanceSummary([
       glance({}),
@@ -86,6 +85,6 @@ test('all connections add up in one line', () => {
       glance({ link: failed('ssh.authFailed') }),
       glance({ link: { state: 'idle' } }),
     ]),
-  ).toBe('2 healthy, 1 degraded, 1 waiting for you, 1 failed, 1 out of reach, 1 not connected')
+  ).toBe('2 healthy, 1 degraded, 1 waiting for you, 1 failed, 1 unreachable, 1 not connected')
   expect(glanceSummary([])).toBe('')
 })

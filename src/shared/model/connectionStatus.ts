@@ -1,4 +1,4 @@
-// The one word for a saved connection: how its link and the cluster behind it stand. Pure.
+// Derives a connection's status label from its state and its cluster's health.
 import { assertNever, type AppErrorData, type ErrorCode } from '../errors.ts'
 import type { ConnectionGlance } from './cluster.ts'
 import type { LinkState } from './connection.ts'
@@ -9,21 +9,20 @@ export interface ConnectionStatus {
   readonly word: string
 }
 
-/** Failures that wait for an answer of the user, not for the network. */
 const waiting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.hostKeyUnknown',
   'ssh.passphraseNeeded',
   'ssh.secretNeeded',
 ])
 
-/** Whether a failed link goes on once the user answers (a key to compare, a secret to enter). */
+/** True if the connection can proceed once the user verifies a host key or enters a secret. */
 export const waitsForReader = (error: AppErrorData): boolean => waiting.has(error.code)
 
 /** Whether the cluster is unreachable because the computer that runs Swarmdeck has no network connection. */
 export const isOffline = (link: LinkState): boolean =>
   (link.state === 'reconnecting' || link.state === 'failed') && link.error.details?.['offline'] === true
 
-/** How a link stands, by itself. */
+/** The status of the connection alone, ignoring cluster health. */
 export function linkStatus(link: LinkState): ConnectionStatus {
   if (isOffline(link)) return { status: 'idle', word: 'Offline' }
   switch (link.state) {
@@ -32,7 +31,7 @@ export function linkStatus(link: LinkState): ConnectionStatus {
     case 'connecting':
       return { status: 'busy', word: 'Connecting' }
     case 'asking':
-      return { status: 'warn', word: 'Asks for an answer' }
+      return { status: 'warn', word: 'Login prompt' }
     case 'connected':
       return link.failover === undefined
         ? { status: 'ok', word: 'Connected' }
@@ -41,24 +40,24 @@ export function linkStatus(link: LinkState): ConnectionStatus {
       return { status: 'busy', word: 'Reconnecting' }
     case 'failed':
       return waitsForReader(link.error)
-        ? { status: 'warn', word: 'Waits for you' }
-        : { status: 'bad', word: link.nextTryAt === null ? 'Failed' : 'Out of reach' }
+        ? { status: 'warn', word: 'Needs input' }
+        : { status: 'bad', word: link.nextTryAt === null ? 'Failed' : 'Unreachable' }
   }
   return assertNever(link)
 }
 
-/** After so many attempts, a link that was lost is no longer a hiccup. */
+/** After this many attempts, a reconnecting cluster is shown as unreachable. */
 const brieflyLost = 2
 
-/** How a connection stands on a badge or card: its cluster where that is known, else its link. */
+/** The status for badges and cards: the cluster's health if it is known, otherwise the connection's status. */
 export function glanceStatus(glance: ConnectionGlance): ConnectionStatus {
   if (glance.link.state === 'reconnecting' && glance.link.attempt > brieflyLost && !isOffline(glance.link))
-    return { status: 'bad', word: 'Out of reach' }
+    return { status: 'bad', word: 'Unreachable' }
   if (glance.link.state !== 'connected') return linkStatus(glance.link)
   if (glance.problem !== null) return problemStatus(glance.problem.code)
   switch (glance.overall) {
     case null:
-      return { status: 'busy', word: 'Reading' }
+      return { status: 'busy', word: 'Loading' }
     case 'healthy':
       return { status: 'ok', word: 'Healthy' }
     case 'degraded':
@@ -69,23 +68,23 @@ export function glanceStatus(glance: ConnectionGlance): ConnectionStatus {
   return assertNever(glance.overall)
 }
 
-/** Why there is no cluster behind a link that works. An engine in no swarm is nothing that broke. */
+/** The status of a working connection with no usable swarm. Not being in a swarm is not an error. */
 function problemStatus(code: ErrorCode): ConnectionStatus {
   switch (code) {
     case 'swarm.none':
-      return { status: 'idle', word: 'In no swarm' }
+      return { status: 'idle', word: 'Not in a swarm' }
     case 'swarm.notManager':
-      return { status: 'idle', word: 'A worker' }
+      return { status: 'idle', word: 'Worker node' }
     case 'swarm.locked':
       return { status: 'hold', word: 'Locked' }
     case 'swarm.noQuorum':
-      return { status: 'bad', word: 'Without a majority' }
+      return { status: 'bad', word: 'No quorum' }
     default:
-      return { status: 'bad', word: 'No cluster to show' }
+      return { status: 'bad', word: 'Cluster unavailable' }
   }
 }
 
-/** As in `2 healthy, 1 degraded, 1 out of reach`: all connections in one line. */
+/** For example, `2 healthy, 1 degraded, 1 unreachable`. */
 export function glanceSummary(glances: readonly ConnectionGlance[]): string {
   const count = (test: (glance: ConnectionGlance) => boolean) => glances.filter(test).length
   const isLive = (glance: ConnectionGlance) => glance.link.state === 'connected'
@@ -96,7 +95,7 @@ export function glanceSummary(glances: readonly ConnectionGlance[]): string {
     [count((each) => isLive(each) && each.problem !== null), 'without a cluster'],
     [count((each) => each.link.state === 'asking' || isWaiting(each)), 'waiting for you'],
     [count(({ link }) => linkStatus(link).word === 'Failed'), 'failed'],
-    [count(({ link }) => ['Reconnecting', 'Out of reach'].includes(linkStatus(link).word)), 'out of reach'],
+    [count(({ link }) => ['Reconnecting', 'Unreachable'].includes(linkStatus(link).word)), 'unreachable'],
     [count(({ link }) => isOffline(link)), 'offline'],
     [count((each) => each.link.state === 'idle'), 'not connected'],
   ]

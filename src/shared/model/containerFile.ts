@@ -7,11 +7,11 @@ export const containerFile = z.object({
   kind: z.enum(['file', 'folder', 'link', 'other']),
   bytes: z.number(),
   modifiedAt: z.string(),
-  /** Permission bits, as in 0o644. */
+  /** Permission bits, such as 0o644. */
   mode: z.number().int(),
-  /** As in `node:node`; numbers where the container has no names for them. */
+  /** For example, `node:node`. Numeric IDs are used if the container has no names for them. */
   owner: z.string(),
-  /** Where a link leads; null for all others, and where that is not known. */
+  /** The target of a link. Null for other kinds, or if unknown. */
   target: z.string().nullable(),
   /** Whether it is a folder, or a link to one. */
   opens: z.boolean(),
@@ -21,17 +21,17 @@ export type ContainerFile = z.infer<typeof containerFile>
 export const containerFolder = z.object({
   path: z.string(),
   files: z.array(containerFile),
-  /** Why some may be missing; null where all are there. */
+  /** Why the listing is incomplete. Null if it is complete. */
   missing: z.string().nullable(),
 })
 
-/** More than this goes by `docker cp`: a page has to hold it. */
+/** The browser has to hold the whole transfer. Use `docker cp` for anything larger. */
 export const mostBytes = 4 * 2 ** 30
 
-/** More of them go as one archive. */
+/** Larger sets of files must be uploaded as an archive. */
 export const mostFiles = 10_000
 
-/** Absolute, without empty parts, `.` and `..`. */
+/** Returns an absolute path with no empty, `.` or `..` segments. */
 export function tidyPath(path: string): string {
   const parts: string[] = []
   for (const part of path.split('/')) {
@@ -40,10 +40,8 @@ export function tidyPath(path: string): string {
   }
   return `/${parts.join('/')}`
 }
-/** The path of what is in a folder. */
 export const inFolder = (folder: string, name: string): string =>
   folder === '/' ? `/${name}` : `${folder}/${name}`
-/** What of a relative path lies in the folder itself: the path, or the first folder of it. */
 export const topOf = (path: string): string => path.split('/', 1)[0] ?? path
 export const nameIn = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/'

@@ -1,8 +1,8 @@
-// What would happen if a node failed now, and what depends on one node alone.
+// Node failure simulations and single points of failure.
 import { z } from 'zod'
 import { action } from '../actions/index.ts'
 
-/** One thing that ties a service, or the whole swarm, to one node, and what removes it. */
+/** A reason why a service or the whole swarm depends on a single node, and how to fix it. */
 export const failureCause = z.object({
   kind: z.enum([
     'managers',
@@ -18,11 +18,11 @@ export const failureCause = z.object({
     'sameNode',
     'oneReplica',
   ]),
-  /** A sentence, as in `Only node4 meets node.labels.disk==ssd.` */
+  /** A sentence, such as `Only node4 meets node.labels.disk==ssd.` */
   text: z.string(),
-  /** What removes it, as in `Add the label disk=ssd to a second node.` */
+  /** The fix, such as `Add the label disk=ssd to a second node.` */
   remedy: z.string(),
-  /** An action that removes it, with the words of its button. */
+  /** An action that applies the fix, and its button label. */
   action: z.object({ label: z.string(), action }).nullable(),
 })
 export type FailureCause = z.infer<typeof failureCause>
@@ -30,34 +30,34 @@ export type FailureCause = z.infer<typeof failureCause>
 const named = z.object({ id: z.string(), name: z.string() })
 
 export const singlePoint = z.object({
-  /** The service that depends on it; null where all of them do. */
+  /** The affected service. Null if all services are affected. */
   service: named.nullable(),
-  /** Each of these nodes by itself takes it down. */
+  /** A failure of any one of these nodes causes the outage. */
   nodes: z.array(named),
   /** `down`: until the node is back. `interrupted`: until Docker has started it on another node. */
   outcome: z.enum(['down', 'interrupted']),
-  /** A clause, as in `auth_db runs on node4 only`. */
+  /** A clause, such as `auth_db runs on node4 only`. */
   text: z.string(),
   /** What the failure would mean, in a sentence. */
   effect: z.string(),
-  /** All of them together make it; the first matters most. */
+  /** The contributing causes, most important first. */
   causes: z.array(failureCause),
 })
 export type SinglePoint = z.infer<typeof singlePoint>
 
 export const nodeFailure = z.object({
   node: named,
-  /** Whether a majority of the managers would be left. Without it nothing is started elsewhere. */
+  /** True if the managers would lose their majority. Without a quorum, no tasks are rescheduled. */
   quorumLost: z.boolean(),
   /** Names of services with nothing left running until the node is back. */
   down: z.array(z.string()),
   /** Names of services with nothing left running until Docker has started them on another node. */
   interrupted: z.array(z.string()),
-  /** Services that go on with fewer replicas. */
+  /** Services that keep running with fewer replicas. */
   reduced: z.array(z.object({ name: z.string(), running: z.number().int(), desired: z.number().int() })),
   /** Volumes and host paths that are on the node's own disk. `only`: the service runs nowhere else. */
   data: z.array(z.object({ service: z.string(), source: z.string(), only: z.boolean() })),
-  /** The same in sentences, the worst first. */
+  /** The same results as display text, worst first. */
   findings: z.array(
     z.object({
       tone: z.enum(['ok', 'idle', 'warn', 'bad']),

@@ -1,4 +1,4 @@
-// Images on the nodes of a cluster, and what else of Docker takes space there.
+// Images on a cluster's nodes, and Docker's other disk usage.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { nodeReading } from './volume.ts'
@@ -6,23 +6,24 @@ import { nodeReading } from './volume.ts'
 const bytes = z.number().min(0)
 
 /**
- * Why an image stays on a node. `running`: a container runs it. `starting`: a task there is about to, and may still pull.
- * `present`, `previous`: the version of a service, which may start anywhere, and the one before it.
+ * Why an image must be kept on a node. `running`: a container uses it. `starting`: a task is about to use it and
+ * may still be pulling. `present` and `previous`: it is a service's current or previous image, so any node may
+ * need it.
  */
 export const imageNeed = z.object({
   kind: z.enum(['running', 'starting', 'present', 'previous']),
-  /** The service, or the container where it is of none. */
+  /** The service name, or the container name for a standalone container. */
   name: z.string(),
 })
 export type ImageNeed = z.infer<typeof imageNeed>
 
-/** A container that has ended and still holds its image, its log and what it wrote. */
+/** A stopped container still holds on to its image, logs and writable layer. */
 export const endedContainer = z.object({
   id: z.string(),
   name: z.string(),
-  /** Null for a plain container: somebody may start that again, a task's nobody does. */
+  /** Null for a standalone container. Unlike a task's container, it may be started again. */
   service: z.string().nullable(),
-  /** Null where it is not known. */
+  /** Null if unknown. */
   endedAt: z.string().nullable(),
   sizeBytes: bytes,
 })
@@ -33,27 +34,27 @@ export const nodeImage = z.object({
   nodeId: z.string(),
   hostname: z.string(),
   id: z.string(),
-  /** All its names there, as in `nginx:1.27` and `nginx@sha256:…`. Empty for what a build has left behind. */
+  /** Tags and digests on this node, such as `nginx:1.27` and `nginx@sha256:…`. Empty for a dangling image. */
   references: z.array(z.string()),
   sizeBytes: bytes,
-  /** What no other image there shares: this much is free once it is gone. */
+  /** The size of the layers that no other image shares. Removing the image frees this much. */
   ownBytes: bytes,
   createdAt: z.string().nullable(),
   needs: z.array(imageNeed),
-  /** Ids of the ended containers that hold it. */
+  /** IDs of the stopped containers that use the image. */
   endedContainers: z.array(z.string()),
-  /** When the last task that used it was seen, on any node; null where none ever was. */
+  /** When a task was last seen using the image on any node. Null if never. */
   lastUsedAt: z.string().nullable(),
-  /** Whether a registry had it: else it was built or loaded there, and nothing brings it back. */
+  /** False if the image was built or loaded locally, in which case it cannot be pulled again. */
   pulled: z.boolean(),
 })
 export type NodeImage = z.infer<typeof nodeImage>
 
 /** The same image on all nodes that have it. */
 export const image = z.object({
-  /** The digest, else the id. */
+  /** The digest, or the image ID if there is none. */
   id: z.string(),
-  /** As in `nginx:1.27`; `nginx@sha256:…` where no tag is known, the short id where it has no name. */
+  /** For example, `nginx:1.27`. Falls back to `nginx@sha256:…`, then to the short ID. */
   name: z.string(),
   tagged: z.boolean(),
   /** Its other tags. */
@@ -66,18 +67,18 @@ export type Image = z.infer<typeof image>
 
 export const buildCachePart = z.object({ entries: z.number().int(), sizeBytes: bytes })
 
-/** What takes space on one node besides images. */
+/** Docker's disk usage on one node. */
 export const nodeSpace = z.object({
   nodeId: z.string(),
   hostname: z.string(),
-  /** All images together, shared layers once. */
+  /** The total for all images, counting shared layers once. */
   imageBytes: bytes,
   containers: z.array(endedContainer),
-  /** Build cache that nothing used for a day, and the rest. */
+  /** `idle` entries have not been used for a day. */
   buildCache: z.object({ idle: buildCachePart, recent: buildCachePart }),
-  /** Networks of this node alone that no container is attached to. */
+  /** Local networks with no attached containers. */
   networks: z.array(z.object({ id: z.string(), name: z.string(), createdAt: z.string().nullable() })),
-  /** Volumes that no container has and no service mounts; sizes only where they were asked for. */
+  /** Volumes that no container or service uses. Sizes are null unless they were requested. */
   volumes: z.array(z.object({ name: z.string(), sizeBytes: bytes.nullable() })),
 })
 export type NodeSpace = z.infer<typeof nodeSpace>
@@ -85,7 +86,7 @@ export type NodeSpace = z.infer<typeof nodeSpace>
 export const imagesReading = z.object({
   nodes: z.array(nodeReading),
   images: z.array(image),
-  /** Of the nodes that have answered. */
+  /** Includes only the nodes that have responded. */
   spaces: z.array(nodeSpace),
   /** Whether the sizes of volumes were counted. */
   sized: z.boolean(),
@@ -94,17 +95,17 @@ export const imagesReading = z.object({
 })
 export type ImagesReading = z.infer<typeof imagesReading>
 
-/** What a registry has for the tag of an image. */
+/** The result of checking a registry for updates to a tag. */
 export const newerTag = z.object({
-  /** As in `nginx:1.27`. */
+  /** For example, `nginx:1.27`. */
   image: z.string(),
-  /** The newest version of the same kind of tag; null where there is none newer. */
+  /** The newest version with the same tag format. Null if there is no newer one. */
   tag: z.string().nullable(),
   step: z.enum(['patch', 'minor', 'major']).nullable(),
-  /** What the registry gives for the very same tag now; null where it does not say. */
+  /** The digest that the current tag now points to. Null if the registry did not report it. */
   digest: z.string().nullable(),
   lookedUpAt: z.iso.datetime(),
-  /** Why it could not be looked up; null where it was. */
+  /** Null if the lookup succeeded. */
   error: appErrorData.nullable(),
 })
 export type NewerTag = z.infer<typeof newerTag>

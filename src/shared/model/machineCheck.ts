@@ -1,34 +1,34 @@
-// What a check finds on machines and between them, and what can be done about it.
+// The results of checking servers and their connectivity, and the available fixes.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 
 /**
- * Where the effect of a remedy ends when its machine restarts: what keeps it, for a root shell there, a line each; empty where
- * that is not known. Left out where it lasts by itself.
+ * For a fix that does not survive a reboot, the root shell commands that make it permanent, or an empty list if
+ * they are unknown. Omitted if the fix is already permanent.
  */
 const keep = z.array(z.string()).optional()
 
-/** What can be done about a finding, on one machine. It runs only when the user asks for it. */
+/** A fix for a finding on one server. It runs only at the user's request. */
 export const remedy = z.object({
   id: z.string(),
   machineId: z.string(),
-  /** The button: verb and thing, as in `Install Docker` or `Open 4789/udp on fra-5`. */
+  /** The button label, such as `Install Docker` or `Open 4789/udp on fra-5`. */
   label: z.string(),
-  /** Exactly what runs there, a line each, in one shell that stops at the first failure. */
+  /** The exact commands. They run in one shell, which stops at the first failure. */
   commands: z.array(z.string()),
-  /** What it touches and how it is taken back. */
+  /** What the fix changes and how to undo it. */
   note: z.string(),
-  /** True where something may be lost for good: the machine's name is typed before it runs. */
+  /** True if data may be lost permanently. The user must type the server's name to confirm. */
   destructive: z.boolean().optional(),
-  /** False where only a person can do it: the commands are a suggestion. */
+  /** False if the fix must be applied manually. The commands are then only a suggestion. */
   runnable: z.boolean(),
   keep,
 })
 export type Remedy = z.infer<typeof remedy>
 
-/** `blocking` stops the set-up; `warning` may be accepted; `fine` is what was looked at and is well. */
+/** `blocking` stops the setup, `warning` can be accepted, and `fine` means that the check passed. */
 export const finding = z.object({
-  /** What was looked at, unique within a machine, as in `docker` or `clock`. */
+  /** The check that produced this finding. Unique per server. */
   about: z.enum([
     'ssh',
     'hostKey',
@@ -53,21 +53,21 @@ export const finding = z.object({
     'reachability',
   ]),
   severity: z.enum(['blocking', 'warning', 'fine']),
-  /** One clause, as in `The clock is 95 s ahead`. */
+  /** One clause, such as `The clock is 95 s ahead`. */
   text: z.string(),
-  /** Why it matters, one sentence; empty where it is fine. */
+  /** One sentence on why it matters. Empty if the check passed. */
   reason: z.string(),
   remedies: z.array(remedy),
   error: appErrorData.nullable(),
 })
 export type Finding = z.infer<typeof finding>
 
-/** What was read on a machine. Null: could not be read. */
+/** Facts collected from a server. A value is null if it could not be read. */
 export const machineFacts = z.object({
   hostname: z.string(),
   login: z.string(),
   root: z.enum(['root', 'sudo', 'none']),
-  /** As os-release says: `debian`, `12`, `Debian GNU/Linux 12 (bookworm)`; `like` is ID_LIKE. */
+  /** From os-release, such as `debian`, `12` and `Debian GNU/Linux 12 (bookworm)`. `like` is ID_LIKE. */
   os: z.object({ id: z.string(), version: z.string(), name: z.string(), like: z.array(z.string()) }),
   kernel: z.string(),
   architecture: z.string(),
@@ -77,7 +77,7 @@ export const machineFacts = z.object({
   docker: z.object({
     installed: z.boolean(),
     running: z.boolean(),
-    /** May this login use the engine. */
+    /** Whether the SSH user may access Docker. */
     permitted: z.boolean(),
     version: z.string().nullable(),
     apiVersion: z.string().nullable(),
@@ -91,9 +91,9 @@ export const machineFacts = z.object({
     clusterId: z.string().nullable(),
     manager: z.boolean(),
   }),
-  /** This machine's clock minus that of the machine Swarmdeck runs on, milliseconds. */
+  /** The server's clock minus the clock of the computer that runs Swarmdeck. */
   clockOffsetMs: z.number().nullable(),
-  /** Global addresses of its own interfaces (not docker0, veth…), the one of the default route first. */
+  /** Global addresses, excluding interfaces such as docker0 and veth. The default route's address is first. */
   addresses: z.array(
     z.object({
       address: z.string(),
@@ -108,9 +108,9 @@ export const machineFacts = z.object({
     ipvs: z.enum(['yes', 'no', 'unknown']),
     nfs: z.enum(['yes', 'no', 'unknown']),
   }),
-  /** What filters packets there, as far as the login may see. */
+  /** The packet filter in use, as far as the SSH user can detect it. */
   firewall: z.enum(['ufw', 'firewalld', 'nft', 'iptables', 'none', 'unknown']),
-  /** Of bash, python3, nc, busybox, socat, openssl, tar … those that are there. */
+  /** The installed tools out of bash, python3, nc, busybox, socat, openssl, tar and others. */
   tools: z.array(z.string()),
 })
 export type MachineFacts = z.infer<typeof machineFacts>
@@ -118,7 +118,7 @@ export type MachineFacts = z.infer<typeof machineFacts>
 export const machineCheck = z.object({
   machineId: z.string(),
   state: z.enum(['waiting', 'checking', 'done']),
-  /** What is being looked at, in words. */
+  /** Describes the check in progress. */
   step: z.string(),
   at: z.iso.datetime().nullable(),
   facts: machineFacts.nullable(),
@@ -129,22 +129,22 @@ export type MachineCheck = z.infer<typeof machineCheck>
 export const reachPort = z.enum(['manage', 'gossipTcp', 'gossipUdp', 'data'])
 export type ReachPort = z.infer<typeof reachPort>
 
-/** Whether one machine reaches another on one of swarm's ports. */
+/** Whether one server can reach another on one of the swarm ports. */
 export const reachProbe = z.object({
   from: z.string(),
   to: z.string(),
   port: reachPort,
-  /** As in `4789/udp`. */
+  /** For example, `4789/udp`. */
   label: z.string(),
   state: z.enum(['waiting', 'probing', 'open', 'blocked', 'unknown']),
   sent: z.number().int(),
   arrived: z.number().int(),
   latencyMs: z.number().nullable(),
-  /** Why it is blocked or could not be tried, one sentence. */
+  /** One sentence on why the port is blocked or could not be tested. */
   reason: z.string(),
-  /** The rule found that drops it, as the firewall prints it; empty where none was found. */
+  /** The firewall rule that drops the traffic, as the firewall prints it. Empty if none was found. */
   rule: z.string(),
-  /** Another program that holds the port there; empty where none is known to. */
+  /** Another program that is using the port on the target. Empty if none is known. */
   holder: z.string(),
   remedies: z.array(remedy),
 })
@@ -159,7 +159,7 @@ export const remedyRun = z.object({
   commands: z.array(z.string()),
   keep,
   state: z.enum(['running', 'done', 'failed', 'cancelled']),
-  /** The end of what it printed, at most 64 KiB. */
+  /** The last 64 KiB of output. */
   output: z.string(),
   error: appErrorData.nullable(),
   startedAt: z.iso.datetime(),

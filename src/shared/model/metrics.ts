@@ -1,4 +1,4 @@
-// Measured figures of nodes and of what runs on them. What cannot be told is null, never zero.
+// Metrics for nodes, services and tasks. An unknown value is null, never zero.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 
@@ -8,7 +8,7 @@ const perSecond = z.number().min(0)
 export const nodeFigures = z.object({
   nodeId: z.string(),
   at: z.iso.datetime(),
-  /** 0 to 100 of all cores together. */
+  /** 0 to 100, across all cores. */
   cpuPercent: z.number().nullable(),
   /** 0 to 100 each. */
   perCore: z.array(z.number()),
@@ -19,31 +19,31 @@ export const nodeFigures = z.object({
   memoryTotal: bytes.nullable(),
   swapUsed: bytes.nullable(),
   swapTotal: bytes.nullable(),
-  /** Of the file system that holds Docker's data. */
+  /** Usage of the file system that holds Docker's data. */
   diskUsed: bytes.nullable(),
   diskTotal: bytes.nullable(),
   networkIn: perSecond.nullable(),
   networkOut: perSecond.nullable(),
-  /** Share of the last 10 s in which some process waited for it (PSI); null on kernels without. */
+  /** The share of the last 10 s in which a process waited for the resource. Null if the kernel lacks PSI. */
   pressure: z.object({ cpu: z.number(), memory: z.number(), io: z.number() }).nullable(),
   uptimeSeconds: z.number().nullable(),
 })
 export type NodeFigures = z.infer<typeof nodeFigures>
 
 const runningFigures = z.object({
-  /** As docker stats: 100 is one core. */
+  /** As in `docker stats`, 100 means one full core. */
   cpuPercent: z.number().nullable(),
-  /** Share of the time in which its CPU limit held it back, 0 to 100. */
+  /** The share of time throttled by the CPU limit, from 0 to 100. */
   throttledPercent: z.number().nullable(),
   memoryUsed: bytes.nullable(),
-  /** Null where it has none. */
+  /** Null if there is no limit. */
   memoryLimit: bytes.nullable(),
   diskRead: perSecond.nullable(),
   diskWrite: perSecond.nullable(),
   networkIn: perSecond.nullable(),
   networkOut: perSecond.nullable(),
 })
-/** A task's container; tasks of one service add up to it. */
+/** Metrics for a task's container. A service's metrics are the sum of its tasks. */
 export const taskFigures = runningFigures.extend({
   taskId: z.string(),
   serviceId: z.string(),
@@ -53,26 +53,25 @@ export const taskFigures = runningFigures.extend({
 export type TaskFigures = z.infer<typeof taskFigures>
 export const serviceFigures = runningFigures.extend({
   serviceId: z.string(),
-  /** Tasks that are in the sums, of those that run. */
+  /** How many of the running tasks are included in the sums. */
   measured: z.number().int(),
   running: z.number().int(),
 })
 export type ServiceFigures = z.infer<typeof serviceFigures>
 
-/** All figures of a cluster as they are now. */
 export const clusterFigures = z.object({
   at: z.iso.datetime(),
-  /** From one reading to the next while somebody looks: longer in a large cluster. */
+  /** The sampling interval while there are subscribers. It is longer in large clusters. */
   paceMs: z.number(),
   nodes: z.array(nodeFigures),
   services: z.array(serviceFigures),
   tasks: z.array(taskFigures),
-  /** Nodes that give none, and why; with what helps. */
+  /** Nodes without metrics. The error has the reason and a hint. */
   missing: z.array(z.object({ nodeId: z.string(), error: appErrorData })),
 })
 export type ClusterFigures = z.infer<typeof clusterFigures>
 
-/** Whose tasks somebody looks at. */
+/** The node or service whose task metrics are requested. */
 export const tasksOf = z.object({ kind: z.enum(['node', 'service']), id: z.string().min(1) })
 export type TasksOf = z.infer<typeof tasksOf>
 
@@ -80,40 +79,40 @@ export const metricsRange = z.enum(['15m', '1h', '24h', '7d', '30d'])
 export type MetricsRange = z.infer<typeof metricsRange>
 export const metricsSubject = z.object({
   kind: z.enum(['node', 'service', 'stack']),
-  /** Of a node or service; a stack's name. */
+  /** A node ID, service ID or stack name. */
   id: z.string().min(1),
 })
 export type MetricsSubject = z.infer<typeof metricsSubject>
 
-/** One line of a chart; a value for each time of its history, null where nothing was recorded. */
+/** One chart line, with a value for each timestamp. Gaps are null. */
 const series = z.object({
-  /** What it belongs to, as in `shop_web.3` or `sda1`; empty for the subject as a whole. */
+  /** For example, `shop_web.3` or `sda1`. Empty for the total. */
   name: z.string(),
   values: z.array(z.number().nullable()),
 })
 export const metricsHistory = z.object({
-  /** Milliseconds since 1970, evenly spaced. */
+  /** Evenly spaced Unix times in milliseconds. */
   times: z.array(z.number()),
   cpu: z.array(series),
   memory: z.array(series),
-  /** Used bytes of a node's disk; empty for all others. */
+  /** Used disk space in bytes. Empty unless the subject is a node. */
   disk: z.array(series),
-  /** Bytes a second, `in` and `out`. */
+  /** The series `in` and `out`, in bytes per second. */
   network: z.array(series),
-  /** A service's tasks added up for each node, by host name; empty for all others. */
+  /** Task totals per node, named by hostname. Empty unless the subject is a service. */
   byNode: z.object({ cpu: z.array(series), memory: z.array(series) }),
-  /** Limits and reservations of one task as they are now, in the charts' units. */
+  /** The current per-task limits and reservations, in the charts' units. */
   bounds: z.object({
     cpuLimit: z.number().nullable(),
     cpuReserved: z.number().nullable(),
     memoryLimit: z.number().nullable(),
     memoryReserved: z.number().nullable(),
   }),
-  /** What somebody did to it meanwhile, as in `Update to shop/web:4.12`. */
+  /** Changes made during this period, such as `Update to shop/web:4.12`. */
   marks: z.array(z.object({ at: z.number(), text: z.string() })),
-  /** Of a service: when its tasks ended unasked. Each knows how many there ever were; of a long loop, one an hour is listed. */
+  /** A service's unexpected task exits. `number` is the running total. Long crash loops list one per hour. */
   exits: z.object({
-    /** How many there were before these. */
+    /** The number of exits before those in `list`. */
     before: z.number().int(),
     list: z.array(
       z.object({

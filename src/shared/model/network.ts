@@ -1,4 +1,4 @@
-// A network as the connected manager knows it.
+// A network as reported by the connected manager.
 import { z } from 'zod'
 
 export const network = z.object({
@@ -17,10 +17,9 @@ export const network = z.object({
 })
 export type Network = z.infer<typeof network>
 
-/** Made by each engine for itself; it keeps them. */
+/** Docker creates and manages these on every node. */
 export const predefinedNetworks: ReadonlySet<string> = new Set(['bridge', 'host', 'none', 'docker_gwbridge'])
 
-/** Everything that is known of one network. */
 export const networkDetails = network.extend({
   ipam: z.object({
     driver: z.string(),
@@ -28,15 +27,15 @@ export const networkDetails = network.extend({
   }),
   options: z.record(z.string(), z.string()),
   ipv6: z.boolean(),
-  /** The nodes that have it at the moment, as far as the connected manager knows. */
+  /** The nodes that currently have the network, according to the connected manager. */
   peers: z.array(z.object({ name: z.string(), address: z.string() })),
   services: z.array(
     z.object({
       id: z.string(),
       name: z.string(),
-      /** Names that others of the network reach it by, besides its own. */
+      /** Additional DNS names for the service on this network. */
       aliases: z.array(z.string()),
-      /** Empty where it has none: DNS round robin, or not yet. */
+      /** Empty with DNS round robin, or if no address has been assigned yet. */
       vip: z.string(),
     }),
   ),
@@ -49,7 +48,7 @@ export const networkDetails = network.extend({
       address: z.string(),
     }),
   ),
-  /** Nodes whose containers could not be looked at, and why. */
+  /** Nodes whose containers could not be listed, and why. */
   unread: z.array(z.object({ nodeId: z.string(), hostname: z.string(), why: z.string() })),
 })
 export type NetworkDetails = z.infer<typeof networkDetails>

@@ -1,4 +1,4 @@
-// Whether every node reaches every other one on the swarm's ports, as it was tested last.
+// Results of connectivity tests between all nodes on the swarm ports.
 import { z } from 'zod'
 import { reachPort, reachProbe, type ReachPort } from './machineCheck.ts'
 
@@ -7,69 +7,68 @@ export const networkNode = z.object({
   name: z.string(),
   address: z.string(),
   manager: z.boolean(),
-  /** Why it took no part; empty where it did. */
+  /** Why the node was not tested. Empty if it was. */
   untested: z.string(),
 })
 export type NetworkNode = z.infer<typeof networkNode>
 
-/** From one node to another on one port, where nothing arrives. */
+/** A port on which traffic from one node does not reach another. */
 export const brokenWay = reachProbe.extend({
-  /** Where the rule is, as in `node3, table inet filter, chain input`; empty where none was found. */
+  /** The firewall rule's location, such as `node3, table inet filter, chain input`. Empty if none was found. */
   place: z.string(),
-  /** Tests in a row that found it so. One alone proves little: the second makes it a finding. */
+  /** Consecutive failed tests. A single failure may be a fluke, so it takes two to report a finding. */
   tests: z.number().int(),
   since: z.iso.datetime(),
 })
 export type BrokenWay = z.infer<typeof brokenWay>
-/** Tests in a row. */
 export const provenAfter = 2
 
 export const networkTest = z.object({
   at: z.iso.datetime(),
   tookMs: z.number(),
-  /** Packets and connections. */
+  /** The number of packets sent and connections attempted. */
   probes: z.number().int(),
   nodes: z.array(networkNode),
   /**
-   * By port, a letter for each pair of nodes, row after row: `o` open, `x` broken, `?` could not be tried, `-` not tried. A test of
-   * all pairs of a large swarm has thousands of them.
+   * A matrix for each port, in row-major order with one character per pair of nodes: `o` open, `x` blocked, `?`
+   * could not be tested, `-` not tested. It is compact because a large swarm has thousands of pairs.
    */
   ways: z.partialRecord(reachPort, z.string()),
-  /** In the same order, milliseconds until a connection stood; null where none was tried. Empty before the first test by hand. */
+  /** Connect times in milliseconds, in the same order. Null if untested. Empty before the first manual test. */
   latencies: z.array(z.number().nullable()),
   broken: z.array(brokenWay),
 })
 export type NetworkTest = z.infer<typeof networkTest>
 
-/** The test of an overlay network: from container to container. */
+/** A container-to-container test on an overlay network. */
 export const overlayTest = z.object({
   at: z.iso.datetime(),
   ways: z.number().int(),
-  /** Names of nodes between which nothing came through, and why. */
+  /** Pairs of node names that could not communicate, and why. */
   broken: z.array(z.object({ from: z.string(), to: z.string(), reason: z.string() })),
 })
 export type OverlayTest = z.infer<typeof overlayTest>
 
-/** Tests one after the other with the same result. */
+/** Consecutive tests with the same result. */
 export const networkRun = z.object({
   since: z.iso.datetime(),
   until: z.iso.datetime(),
   tests: z.number().int(),
-  /** Names of nodes. */
+  /** `from` and `to` are node names. */
   broken: z.array(z.object({ from: z.string(), to: z.string(), label: z.string() })),
   directions: z.number().int(),
 })
 export type NetworkRun = z.infer<typeof networkRun>
 
-/** Minutes between two tests; 0: only by hand. */
+/** Minutes between tests. 0 means manual tests only. */
 export const networkIntervals = [1, 5, 10, 30, 60, 0] as const
 export const everyMinutes = z.number().int().min(0).max(1440, 'Enter at most 1440 minutes.')
 
 export const networkState = z.object({
   everyMinutes,
-  /** Whether one is under way here. */
+  /** Whether this process is running a test. */
   running: z.boolean(),
-  /** Null before the first one. */
+  /** Null before the first test. */
   latest: networkTest.nullable(),
   overlay: overlayTest.nullable(),
   /** Newest first. */
@@ -80,7 +79,7 @@ export type NetworkState = z.infer<typeof networkState>
 const letters = { o: 'open', x: 'blocked', '?': 'unknown', '-': 'waiting' } as const
 export type WayState = (typeof letters)[keyof typeof letters]
 
-/** @param row the number of the node that sends, @param column of the one that is sent to */
+/** `row` is the index of the sending node, and `column` is the index of the receiving node. */
 export function wayState(
   { ways, nodes }: NetworkTest,
   port: ReachPort,
@@ -91,7 +90,7 @@ export function wayState(
   return letter === 'o' || letter === 'x' || letter === '?' ? letters[letter] : 'waiting'
 }
 
-/** Pairs of nodes of which something was tried, and those where something is broken. */
+/** Counts the ordered node pairs that were tested, and those with at least one blocked port. */
 export function directionsOf(test: Pick<NetworkTest, 'ways' | 'broken'>): { tried: number; broken: number } {
   const lines = Object.values(test.ways)
   const longest = Math.max(0, ...lines.map((line) => line.length))

@@ -1,4 +1,4 @@
-// A machine of the swarm, as a manager tells it.
+// A swarm node as reported by a manager.
 import { z } from 'zod'
 
 export const nodeState = z.enum(['ready', 'down', 'disconnected', 'unknown'])
@@ -13,7 +13,7 @@ export const swarmNode = z.object({
   role: z.enum(['manager', 'worker']),
   availability,
   state: nodeState,
-  /** The engine's own message to a state, as in `heartbeat failure`. */
+  /** Docker's status message, such as `heartbeat failure`. */
   message: z.string(),
   address: z.string(),
   manager: z
@@ -26,10 +26,10 @@ export const swarmNode = z.object({
   engineVersion: z.string(),
   os: z.string(),
   architecture: z.string(),
-  /** Cores times 10^9, and bytes. */
+  /** One core is 10^9. */
   nanoCpus: z.number(),
   memoryBytes: z.number(),
-  /** Generic resources by kind, as in `{ gpu: 2 }`. */
+  /** Generic resources by kind, such as `{ gpu: 2 }`. */
   generic: z.record(z.string(), z.number()),
   labels: z.record(z.string(), z.string()),
   engineLabels: z.record(z.string(), z.string()),
@@ -39,6 +39,6 @@ export const swarmNode = z.object({
 })
 export type SwarmNode = z.infer<typeof swarmNode>
 
-/** Engines before 25 take the start interval of a health check and ignore it: they wait a whole interval from the start on. */
+/** Docker before version 25 accepts a health check's start interval but ignores it, and uses the regular one. */
 export const ignoresStartInterval = ({ engineVersion }: Pick<SwarmNode, 'engineVersion'>): boolean =>
   Number.parseInt(engineVersion, 10) < 25

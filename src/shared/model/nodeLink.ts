@@ -1,22 +1,22 @@
-// The way from here to one node's own engine and shell, for everything that a manager cannot do for another node.
+// Direct connections to a node's Docker Engine and shell, for work that a manager cannot do on its behalf.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { endpoint, serverQuestion, withoutSecrets } from './connection.ts'
 
 /**
- * Which way leads to a node. `connection`: it is the node that the connection itself talks to. `direct`: its address, with
- * the connection's login. `throughManager`: the same, with the connected manager as one more jump host. `own`: what the
- * reader, or the set-up, gave for this node.
+ * - `connection`: the cluster connection already goes to this node.
+ * - `direct`: the node's address, with the cluster connection's SSH login.
+ * - `throughManager`: like `direct`, with the connected manager as an additional jump host.
+ * - `own`: a custom endpoint from the user or from setup.
  */
 export const nodeWay = z.enum(['connection', 'direct', 'throughManager', 'own'])
 export type NodeWay = z.infer<typeof nodeWay>
 
-/** How the link to a node stands. Times are ISO, `latencyMs` in milliseconds. */
 export const nodeLinkState = z.discriminatedUnion('state', [
-  /** Nobody tried it yet in this run of the program. */
+  /** Not tried since Swarmdeck started. */
   z.object({ state: z.literal('untested') }),
   z.object({ state: z.literal('testing'), step: z.string() }),
-  /** The machine asks the user who tests it (a one-time code): answer with `nodes.answerLink`. */
+  /** The node sent a login prompt, such as for a one-time code. Respond with `nodes.answerLink`. */
   z.object({ state: z.literal('asking'), ...serverQuestion.shape }),
   z.object({
     state: z.literal('ready'),
@@ -26,7 +26,7 @@ export const nodeLinkState = z.discriminatedUnion('state', [
     /** Whether commands can be run there as root: directly, with sudo, or not at all. */
     root: z.enum(['root', 'sudo', 'none']),
   }),
-  /** `error.code` `nodeLink.none` where no way can even be guessed (a TLS connection). */
+  /** The error code is `nodeLink.none` if there is no route to try, as with a TLS connection. */
   z.object({ state: z.literal('failed'), testedAt: z.iso.datetime(), error: appErrorData }),
 ])
 export type NodeLinkState = z.infer<typeof nodeLinkState>
@@ -34,23 +34,23 @@ export type NodeLinkState = z.infer<typeof nodeLinkState>
 export const nodeLink = z.object({
   nodeId: z.string(),
   hostname: z.string(),
-  /** The way that worked last, or the first one that will be tried; null where there is none. */
+  /** The route that last worked, or the first one to try. Null if there is none. */
   way: nodeWay.nullable(),
-  /** One line for people, as in `root@10.20.0.12 through root@10.20.0.11`. */
+  /** Display text, such as `root@10.20.0.12 through root@10.20.0.11`. */
   address: z.string(),
-  /** What `own` holds, to edit it; without secrets. */
+  /** The custom endpoint, without secrets, for editing. */
   own: endpoint.transform(withoutSecrets).nullable(),
   state: nodeLinkState,
 })
 export type NodeLink = z.infer<typeof nodeLink>
 
-/** What Docker keeps on a node's disk, the largest first. */
+/** Docker's disk usage on a node by category, largest first. */
 export const nodeDisk = z.object({
   parts: z.array(
     z.object({
       kind: z.enum(['images', 'containers', 'volumes', 'buildCache', 'logs']),
       bytes: z.number(),
-      /** The one that takes most; null where there are no names. */
+      /** The largest item. Null if the category has no named items. */
       largest: z.object({ name: z.string(), bytes: z.number() }).nullable(),
     }),
   ),
@@ -59,20 +59,19 @@ export const nodeDisk = z.object({
 })
 export type NodeDisk = z.infer<typeof nodeDisk>
 
-/** What only the node itself knows. A fact that could not be read is null, and `notes` says why. */
+/** Details read directly from the node. A value that could not be read is null, and `notes` explains why. */
 export const nodeMachine = z.object({
-  /** When the node's TLS certificate for the swarm ends, and when it began to be valid. */
+  /** The validity period of the node's swarm TLS certificate. */
   certificate: z.object({ from: z.iso.datetime(), until: z.iso.datetime() }).nullable(),
   kernel: z.string().nullable(),
-  /** Whether its kernel has ip_vs, without which ports of the routing mesh do not answer there. */
+  /** Whether the kernel has ip_vs. Without it, routing mesh ports are unreachable on this node. */
   ipvs: z.boolean().nullable(),
   storageDriver: z.string().nullable(),
   dockerRootDir: z.string().nullable(),
-  /** Bytes of the file system that holds Docker's root. */
+  /** The file system that holds Docker's root directory. */
   disk: z.object({ totalBytes: z.number(), freeBytes: z.number() }).nullable(),
-  /** Seconds since the machine started. */
   uptimeSeconds: z.number().nullable(),
-  /** The node's clock minus ours, milliseconds, give or take half the round trip. */
+  /** The node's clock minus this computer's, accurate to half the round-trip time. */
   clockOffsetMs: z.number().nullable(),
   containers: z.object({ running: z.number().int(), total: z.number().int() }).nullable(),
   notes: z.array(z.string()),

@@ -1,4 +1,4 @@
-// What is told of an action: its consequences before, and how it stands while it is under way.
+// Action previews, and the progress of running operations.
 import { z } from 'zod'
 import { targetKind } from '../actions/describe.ts'
 import { action } from '../actions/index.ts'
@@ -6,57 +6,57 @@ import { appErrorData } from '../errors.ts'
 import { dataRisk } from './dataRisk.ts'
 import { planField } from './stack.ts'
 
-/** One thing that will happen, or that stays as it is. */
+/** One line in a preview: something that will change or stay the same. */
 export const consequence = z.object({
   tone: z.enum(['ok', 'warn', 'bad', 'busy', 'hold', 'idle']),
-  /** The fact, as in `14 tasks move.` */
+  /** For example, `14 tasks move.` */
   text: z.string(),
-  /** What follows from it; may be empty. */
+  /** Further explanation. May be empty. */
   detail: z.string(),
 })
 export type Consequence = z.infer<typeof consequence>
 
-/** What becomes of one service's tasks on a node that is emptied. */
+/** What happens to one service's tasks when a node is drained. */
 export const servicePlace = z.object({
   service: z.string(),
-  /** How many of its tasks are there. */
+  /** The number of its tasks on the node. */
   tasks: z.number().int(),
   /**
-   * `moves`: all find a place; `partly`: some; `nowhere`: none does. `ends`: none is started elsewhere, as of global services.
-   * `finishes`: they are a job's, which goes on here.
+   * `moves`, `partly`, `nowhere`: all, some or none of the tasks can be rescheduled. `ends`: they are not replaced,
+   * as with a global service. `finishes`: they belong to a job and keep running on this node.
    */
   fate: z.enum(['moves', 'partly', 'nowhere', 'ends', 'finishes']),
-  /** Host names of the nodes that may take them, those with room first. */
+  /** Hostnames of the eligible nodes, starting with those that have capacity. */
   to: z.array(z.string()),
-  /** Why none, or not all, are started elsewhere, or what stays behind; may be empty. */
+  /** Why some tasks cannot move, or which data is left behind. May be empty. */
   note: z.string(),
 })
 export type ServicePlace = z.infer<typeof servicePlace>
 
 export const actionPreview = z.object({
-  /** The name of what it is about, where the action holds an id. */
+  /** The target's name, in case the action refers to it by ID. */
   subject: z.string().optional(),
-  /** A question or a statement, as in `Drain node3?` */
+  /** A question or a statement, such as `Drain node3?` */
   title: z.string(),
   intro: z.string(),
   consequences: z.array(consequence),
-  /** The docker command line(s) that would do the same. */
+  /** The equivalent Docker commands. */
   commands: z.array(z.string()),
-  /** The button: verb and thing, as in `Drain node3`. */
+  /** The button label, such as `Drain node3`. */
   confirm: z.string(),
-  /** True where running tasks stop or data may go: a red button. */
+  /** True if running tasks stop or data may be lost. The button is then red. */
   destructive: z.boolean(),
-  /** The name to type where it cannot be undone. */
+  /** The name that the user must type to confirm an irreversible action. */
   typedName: z.string().nullable(),
-  /** As in `Can be undone with Roll back`. */
+  /** A footnote, such as how to undo the action. */
   note: z.string().nullable(),
-  /** Where a node is emptied: which tasks go where, one line a service. */
+  /** For a drain, where each service's tasks go. */
   places: z.array(servicePlace).optional(),
-  /** Where settings change: the sum of it, as in `3 fields change; 6 tasks restart one at a time`, and each field. */
+  /** For a settings change, a summary (`3 fields change; 6 tasks restart one at a time`) and each field. */
   settings: z.object({ headline: z.string(), detail: z.string(), changed: z.array(planField) }).optional(),
-  /** Where the same change can be written into the file of the stack. */
+  /** Set if the same change can be written to the stack file. */
   stackFile: z.object({ path: z.string(), now: z.string(), after: z.string() }).optional(),
-  /** What would go wrong if nobody watches, and the action that prevents it. */
+  /** The risks of running the action unattended, each with an action that prevents it. */
   unattended: z.array(z.object({ text: z.string(), action })).optional(),
   /** Services that would or may be separated from their data. */
   dataRisks: z.array(dataRisk).optional(),
@@ -65,10 +65,13 @@ export const actionPreview = z.object({
 export type ActionPreview = z.infer<typeof actionPreview>
 
 /**
- * How an operation stands. `converged`: everything is as asked. `rolledBack`: the engine undid the update by itself.
- * `paused`: the engine stopped half-way and waits for a decision. `failed`: refused, or it cannot become as asked.
- * `superseded`: another change took its place. `detached`: nobody follows any more; it goes on in the cluster. `stopped`:
- * ended by hand in the middle; what had not begun is left out.
+ * - `converged`: the cluster reached the desired state.
+ * - `rolledBack`: Docker rolled the update back automatically.
+ * - `paused`: Docker paused the update and is waiting for a decision.
+ * - `failed`: the change was rejected, or the desired state cannot be reached.
+ * - `superseded`: another change replaced this one.
+ * - `detached`: the change continues in the cluster but is no longer tracked.
+ * - `stopped`: the user stopped it, and the remaining steps were skipped.
  */
 export const operationState = z.enum([
   'running',
@@ -95,7 +98,6 @@ export const commandResult = z.object({
 })
 export type CommandResult = z.infer<typeof commandResult>
 
-/** One part of an operation that takes several. */
 export const operationStep = z.object({
   title: z.string(),
   state: z.enum(['waiting', 'running', 'done', 'failed', 'skipped']),
@@ -104,39 +106,39 @@ export const operationStep = z.object({
 })
 export type OperationStep = z.infer<typeof operationStep>
 
-/** An action under way or ended: what the tray shows. Survives navigation and reloads, kept by main. */
+/** A running or finished action, as shown in the tray. The main process keeps it, so it survives reloads. */
 export const operation = z.object({
   id: z.string(),
   connectionId: z.string(),
   action,
-  /** As in `Updating shop_api to 2.14.1`. */
+  /** For example, `Updating shop_api to 2.14.1`. */
   title: z.string(),
   commands: z.array(z.string()),
-  /** What it is about, to open it. */
+  /** The affected object, for linking to it. */
   target: z.object({
     kind: targetKind,
     id: z.string().nullable(),
     name: z.string(),
   }),
   state: operationState,
-  /** n of m tasks as asked; null where nothing can be counted. */
+  /** How many tasks have reached the desired state. Null if progress cannot be counted. */
   progress: z.object({ done: z.number().int(), total: z.number().int() }).nullable(),
-  /** Empty where the engine does it in one. */
+  /** Empty if Docker performs the whole change in one step. */
   steps: z.array(operationStep),
   /**
-   * What ending it by hand means. `detach`: the engine goes on without a follower. `stop`: Swarmdeck itself does the
-   * steps, so those that have not begun are left out.
+   * What canceling does. `detach`: Docker continues, and Swarmdeck stops tracking it. `stop`: Swarmdeck runs the
+   * steps itself and skips the remaining ones.
    */
   ending: z.enum(['detach', 'stop']),
-  /** What it is doing or how it ended, one clause. */
+  /** The current activity or the outcome, in one clause. */
   detail: z.string(),
   error: appErrorData.nullable(),
-  /** Of the job that the operation ran; in a deploy, of a job that failed. */
+  /** The exit code of the job that the operation ran or, in a deploy, of a job that failed. */
   exitCode: z.number().int().optional(),
   startedAt: z.iso.datetime(),
   endedAt: z.iso.datetime().nullable(),
   log: z.array(z.object({ at: z.iso.datetime(), text: z.string() })),
-  /** What would take it back; null where nothing does. */
+  /** Null if the operation cannot be undone. */
   undo: action.nullable(),
 })
 export type Operation = z.infer<typeof operation>

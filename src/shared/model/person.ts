@@ -1,4 +1,4 @@
-// Who may use the browser host: a person or a program with a token of its own.
+// A user or script that has its own token for the browser host.
 import { z } from 'zod'
 import { role } from '../access/access.ts'
 import { stackName } from './stack.ts'
@@ -11,11 +11,11 @@ export const personDraft = z.object({
     .max(60)
     .regex(/^[\p{L}\p{N}][\p{L}\p{N} ._@-]*$/u, 'Use letters, digits, spaces and . _ @ - only.'),
   role,
-  /** Ids of connections; null: all, also those that are added later. */
+  /** Connection IDs. Null means all clusters, including those added later. */
   clusters: z.array(z.string().min(1)).min(1, 'Choose a cluster.').max(1000).nullable().default(null),
-  /** Names of stacks, in each of these clusters; they need not be deployed yet. null: all, and what belongs to no stack. */
+  /** Stack names, deployed or not, in each of these clusters. Null also allows objects outside any stack. */
   stacks: z.array(stackName).min(1, 'Choose a stack.').max(1000).nullable().default(null),
-  /** null: never. */
+  /** Null if the token never expires. */
   expiresAt: z.iso.datetime().nullable().default(null),
 })
 export type PersonDraft = z.infer<typeof personDraft>
@@ -29,11 +29,11 @@ export const person = z.object({
   id: z.string(),
   createdAt: z.iso.datetime().nullable(),
   lastUsedAt: z.iso.datetime().nullable(),
-  /** As in `Firefox from 10.20.0.40`; empty where it was never used. */
+  /** For example, `Firefox from 10.20.0.40`. Empty if the token was never used. */
   lastUsedFrom: z.string(),
-  /** Whether this is whoever asks. */
+  /** Whether this is the caller. */
   isYou: z.boolean(),
-  /** The token that the program was started with: an admin's, and never revoked. */
+  /** True for the token that Swarmdeck was started with. It has the admin role and cannot be revoked. */
   isStart: z.boolean(),
   rules: z.array(ownedRule),
 })

@@ -1,12 +1,12 @@
-// A process in a container, as the engine of its node lists it.
+// A process in a container, as listed by `docker top`.
 import { z } from 'zod'
 
 export const containerProcess = z.object({
-  /** On the node, not in the container. */
+  /** The PID on the node, not inside the container. */
   pid: z.number().int(),
-  /** `root`, or the number of its user. */
+  /** `root` or a numeric user ID. */
   user: z.string(),
-  /** Since it began; null where the node's `ps` does not say. */
+  /** Total CPU time. Null if the node's `ps` does not report it. */
   cpuSeconds: z.number().nullable(),
   elapsedSeconds: z.number().nullable(),
   memoryBytes: z.number().nullable(),

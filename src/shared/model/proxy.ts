@@ -1,4 +1,4 @@
-// The Traefik that Swarmdeck runs in front of apps: what can be set of it.
+// Settings for Traefik, the reverse proxy that Swarmdeck runs in front of apps.
 import { z } from 'zod'
 
 export const domainName = z
@@ -7,22 +7,22 @@ export const domainName = z
   .toLowerCase()
   .regex(
     /^(?:[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)+)?$/,
-    'A domain reads shop.example.com.',
+    'Enter a domain, such as shop.example.com.',
   )
 
 export const proxySettings = z.object({
-  /** Host name of the manager that it runs on: domains lead there, and certificates are on its disk. */
+  /** The hostname of the manager that runs Traefik. Domains point to it, and it stores the certificates. */
   node: z
     .string()
     .trim()
     .regex(/^[\w.-]+$/, 'Choose a manager.'),
-  /** Of the account at Let’s Encrypt. */
-  email: z.email('Enter an e-mail address, as in ops@example.com.').max(254),
-  /** Certificates for trying out: browsers refuse them, but Let’s Encrypt hardly limits how many are issued. */
+  /** For the Let’s Encrypt account. */
+  email: z.email('Enter an email address, such as ops@example.com.').max(254),
+  /** Uses Let’s Encrypt's test certificates, which browsers reject but which have much higher rate limits. */
   staging: z.boolean().default(true),
-  /** Sends http requests on to https. */
+  /** Redirects HTTP to HTTPS. */
   redirect: z.boolean().default(true),
-  /** Apps are offered a name beneath it; empty: none. */
+  /** The base domain from which app subdomains are suggested. May be empty. */
   domain: domainName.default(''),
 })
 export type ProxySettings = z.infer<typeof proxySettings>

@@ -1,4 +1,4 @@
-// A login at an image registry. Its password or token never leaves main.
+// Registry credentials. The password or token never leaves the main process.
 import { z } from 'zod'
 
 const namesOfHub: ReadonlySet<string> = new Set([
@@ -10,7 +10,7 @@ const namesOfHub: ReadonlySet<string> = new Set([
   'www.docker.com',
 ])
 
-/** The registry as images name it, of any way to write its address: `https://index.docker.io/v1/` is `docker.io`. */
+/** Returns the form used in image names. For example, `https://index.docker.io/v1/` becomes `docker.io`. */
 export function registryNamed(address: string): string {
   const host = address
     .trim()
@@ -20,7 +20,7 @@ export function registryNamed(address: string): string {
   return namesOfHub.has(host) ? 'docker.io' : host
 }
 
-/** `docker.io`, or a host with or without a port. What people paste around it is taken off. */
+/** A host with an optional port. A pasted scheme or path is stripped. */
 export const registryServer = z
   .string()
   .transform(registryNamed)
@@ -31,11 +31,11 @@ export const registryServer = z
       .max(255)
       .regex(
         /^(?:\[[0-9a-f:]+\]|[a-z0-9._-]+)(?::\d{1,5})?$/,
-        'A registry’s address reads like registry.example.com:5000.',
+        'Enter a registry address, such as registry.example.com:5000.',
       ),
   )
 
-/** Sealed as one text: a registry may give a token that stands for the password from then on. */
+/** Stored as one encrypted string. A registry may issue an identity token that replaces the password. */
 export const registrySecret = z.union([
   z.object({ password: z.string() }),
   z.object({ identitytoken: z.string() }),
@@ -43,19 +43,19 @@ export const registrySecret = z.union([
 export type RegistrySecret = z.infer<typeof registrySecret>
 
 export const registryLogin = z.object({
-  /** As in `docker.io` or `registry.example.com:5000`; empty for a helper of all registries that could not tell them. */
+  /** For example, `docker.io`. Empty for a global credential helper that could not list its registries. */
   server: z.string(),
-  /** Empty where only the credential helper knows it. */
+  /** Empty if only the credential helper knows it. */
   username: z.string(),
-  /** Kept here, in docker's config.json, or with the credential helper that it names. */
+  /** Saved in Swarmdeck, in Docker's config.json, or in a credential helper configured there. */
   source: z.enum(['saved', 'dockerConfig', 'helper']),
   /** The helper's name, or the path of config.json. */
   from: z.string(),
-  /** `saved`: sealed in the data folder. `session`: forgotten when the program ends. `missing`: it can no longer be opened. */
+  /** `saved`: encrypted in the data folder. `session`: lost on exit. `missing`: can no longer be decrypted. */
   kept: z.enum(['saved', 'session', 'missing']).nullable(),
-  /** A login of the same registry that comes first: this one is not used. */
+  /** True if other credentials for the same registry take precedence. */
   shadowed: z.boolean(),
-  /** Why a credential helper could not tell its login, as a clause; null where it did. */
+  /** Why the credential helper failed, as a clause. Null if it did not. */
   trouble: z.string().nullable(),
   addedAt: z.string().nullable(),
 })

@@ -1,4 +1,4 @@
-// A service: what is asked for and, from `status=true`, how much of it runs.
+// A service's desired state, and its task counts from Docker's `status=true` option.
 import { z } from 'zod'
 import { databaseStorage } from './databaseStorage.ts'
 
@@ -11,7 +11,7 @@ export const serviceMode = z.discriminatedUnion('kind', [
 export type ServiceMode = z.infer<typeof serviceMode>
 
 export const publishedPort = z.object({
-  /** null where the engine has not chosen one yet. */
+  /** Null if Docker has not assigned one yet. */
   published: z.number().int().nullable(),
   target: z.number().int(),
   protocol: z.enum(['tcp', 'udp', 'sctp']),
@@ -19,29 +19,29 @@ export const publishedPort = z.object({
 })
 export type PublishedPort = z.infer<typeof publishedPort>
 
-/** What a task of it asks of a node, beside constraints and host ports. */
+/** A task's requirements for a node, apart from constraints and host ports. */
 export const taskNeeds = z.object({
-  /** Reserved: cores times 10^9, and bytes. */
+  /** Reserved CPU (one core is 10^9) and memory. */
   nanoCpus: z.number(),
   memoryBytes: z.number(),
-  /** Reserved generic resources by kind, as in `{ gpu: 2 }`. */
+  /** Reserved generic resources by kind, such as `{ gpu: 2 }`. */
   generic: z.record(z.string(), z.number()),
-  /** So many of the service on one node at most; 0: any number. */
+  /** The maximum number of replicas per node. 0 means no limit. */
   maxPerNode: z.number().int(),
-  /** Where the image runs, as its registry said: `linux/amd64`, a part left out fits all. Empty: anywhere. */
+  /** From the registry, such as `linux/amd64`. An omitted OS or architecture, or an empty list, matches all. */
   platforms: z.array(z.string()),
-  /** For its volumes and its log, as in `Volume` and `rexray`. */
+  /** Required volume and log plugins, such as `rexray`. */
   plugins: z.array(z.object({ type: z.enum(['Volume', 'Log']), name: z.string() })),
 })
 export type TaskNeeds = z.infer<typeof taskNeeds>
 
-/** What its tasks keep outside their own containers. */
+/** Data that a service's tasks store outside their containers. */
 export const serviceData = z.object({
-  /** All that it writes to: names of volumes, shares too, and paths of the node. */
+  /** All writable mounts: volume names (including shares) and host paths. */
   written: z.array(z.string()),
   /** Named volumes on the node's own disk: their data does not move with a task. */
   localVolumes: z.array(z.string()),
-  /** Paths of the node that it writes to: another node must have them, and their data does not move either. */
+  /** Writable host paths. They must exist on any node that runs a task, and their data does not move with it. */
   hostPaths: z.array(z.string()),
   /** Volumes that its spec defines as NFS or CIFS shares, including read-only ones. Absent if there are none. */
   shares: z.array(z.string()).optional(),
@@ -52,7 +52,7 @@ export type ServiceData = z.infer<typeof serviceData>
 export const volumeNames = ({ localVolumes, shares }: ServiceData): readonly string[] =>
   shares === undefined ? localVolumes : [...localVolumes, ...shares]
 
-/** The engine's own state of the last update; `none` where there was no update. */
+/** Docker's state for the last update, or `none` if the service was never updated. */
 export const updateState = z.enum([
   'none',
   'updating',
@@ -64,21 +64,26 @@ export const updateState = z.enum([
 ])
 export type UpdateState = z.infer<typeof updateState>
 
-/** A task that began elsewhere while the node of the one before is down, and so without the data in its local volumes. */
+/** A task that was rescheduled because its node is down, and so started without its local volume data. */
 export const withoutData = z.object({
-  /** Ids of the task, and of the node that has the data. */
+  /** The IDs of the task and of the node that has the data. */
   task: z.string(),
   node: z.string(),
-  /** No earlier task ran where it began: its volumes were empty. Else they hold what that one left. */
+  /** True if no earlier task ran on the new node, so the volumes were empty. Otherwise they contain old data. */
   empty: z.boolean(),
 })
 export type WithoutData = z.infer<typeof withoutData>
 
 /**
- * The one word for a service, in the order of what matters:
- * `updating`/`rollingBack` while tasks are replaced, `paused` where an update stopped, `crashLooping` where its tasks end
- * again and again, `degraded` where fewer run than desired, `starting` while those missing are within their time to start,
- * `stopped` where none is desired, `complete` for a job, or another service that runs once, that is done, else `running`.
+ * In order of precedence:
+ * - `updating`, `rollingBack`: tasks are being replaced.
+ * - `paused`: an update is paused.
+ * - `crashLooping`: tasks exit repeatedly.
+ * - `degraded`: fewer tasks are running than desired.
+ * - `starting`: the missing tasks are still within their startup time.
+ * - `stopped`: no tasks are desired.
+ * - `complete`: a job or run-once service has finished.
+ * - `running`: none of the above.
  */
 export const serviceHealth = z.enum([
   'running',
@@ -93,15 +98,15 @@ export const serviceHealth = z.enum([
 ])
 export type ServiceHealth = z.infer<typeof serviceHealth>
 
-/** Tasks that end without being told to, again and again. */
+/** Repeated, unexpected task exits. */
 export const crashLoop = z.object({
-  /** Restarts since it began. */
+  /** Restarts since the loop began. */
   restarts: z.number().int(),
   /** Whether there may have been more: Swarm keeps only the latest tasks (task history limit). */
   atLeast: z.boolean(),
   /** ISO time of the first exit. */
   since: z.string(),
-  /** How many replicas are in it. */
+  /** The number of affected replicas. */
   replicas: z.number().int(),
 })
 export type CrashLoop = z.infer<typeof crashLoop>
@@ -112,16 +117,16 @@ export const service = z.object({
   name: z.string(),
   /** Label com.docker.stack.namespace, or null. */
   stack: z.string().nullable(),
-  /** The image as asked, with `@sha256:…` where pinned. */
+  /** The image in the spec, including `@sha256:…` if it is pinned. */
   image: z.string(),
   mode: serviceMode,
-  /** After which end of a task the engine starts another in its place. */
+  /** The restart condition. */
   restart: z.enum(['any', 'on-failure', 'none']),
-  /** Replicas that run, each counted once; a task on a node that is down does not run. */
+  /** Counts each replica once, and excludes tasks on nodes that are down. */
   running: z.number().int(),
   desired: z.number().int(),
   completed: z.number().int(),
-  /** Replicas that do not run although they have had the time to start. */
+  /** Replicas that are not running even though their startup time has passed. */
   overdue: z.number().int(),
   /** Unplanned restarts since the service was created or last updated, as far as they are known. */
   restarts: z.number().int(),
@@ -137,26 +142,26 @@ export const service = z.object({
   }),
   ports: z.array(publishedPort),
   networks: z.array(z.string()),
-  /** Names that others reach it by, besides its own, for each of its networks. */
+  /** Additional DNS names, by network. */
   aliases: z.record(z.string(), z.array(z.string())),
   constraints: z.array(z.string()),
   needs: taskNeeds,
-  /** Cores times 10^9 that one task may use; 0: no limit. */
+  /** The per-task limit in nanoCPUs (one core is 10^9). 0 means no limit. */
   cpuLimit: z.number(),
   data: serviceData,
   /** Only on services that run a database. */
   database: databaseStorage.optional(),
   withoutData: z.array(withoutData),
-  /** How long a new task may take until its health check calls it healthy; milliseconds, 0 without one. */
+  /** How long a new task may take to pass its health check. 0 if there is no check. */
   healthCheckMs: z.number(),
-  /** Placement preferences: its tasks are spread over the values of these first, as in `node.labels.zone`. */
+  /** Placement preferences: the labels to spread tasks over, such as `node.labels.zone`. */
   spreadOver: z.array(z.string()),
   labels: z.record(z.string(), z.string()),
-  /** Whether PreviousSpec is there, so that a rollback is possible. */
+  /** Whether the service has a PreviousSpec. */
   canRollBack: z.boolean(),
   /**
-   * Why it does not run as specified, in plain words, with the engine's own text untouched, and what to do about it where
-   * that is known; null where it runs.
+   * Why the service is not running as specified: a plain explanation, Docker's original message, and a fix if one
+   * is known. Null if the service is healthy.
    */
   reason: z
     .object({

@@ -1,5 +1,5 @@
-// One setting of a running service that shall change: its field, named as in a ServiceDraft, what it was when the user looked,
-// and what it shall be. null: not set, so that the engine or the image decides.
+// A change to one setting of a service. Field names match ServiceDraft. `from` is the value that the user saw
+// and `to` is the new value. Null means unset, so the default from Docker or the image applies.
 import { z } from 'zod'
 import { kinds, type KindName } from '../services/settingKinds.ts'
 import {
@@ -23,14 +23,14 @@ function changing<const Fields extends readonly [string, ...string[]], Value ext
 ) {
   return z.object({
     field: z.enum(fields),
-    /** If it is another by now, the action is refused with `engine.conflict`; left out, it is not compared. */
+    /** If set and the current value differs, the action fails with `engine.conflict`. */
     from: value.nullable().optional(),
     to: value.nullable(),
   })
 }
 
 export const portSetting = z.object({
-  /** null: the engine chooses one. */
+  /** If null, Docker assigns a port. */
   published: z.number().int().min(1).max(65_535).nullable(),
   target: z.number().int().min(1).max(65_535),
   protocol: z.enum(['tcp', 'udp', 'sctp']).default('tcp'),
@@ -40,13 +40,13 @@ export type PortSetting = z.infer<typeof portSetting>
 
 export const mountSetting = z.object({
   type: z.enum(['volume', 'bind', 'tmpfs']),
-  /** Empty for tmpfs, and for a volume without a name. */
+  /** Empty for tmpfs and anonymous volumes. */
   source: text.default(''),
   target: name,
   readOnly: z.boolean().default(false),
-  /** Of tmpfs only. */
+  /** Applies only to tmpfs. */
   sizeBytes: whole.nullable().default(null),
-  /** The target of the mount that this one was: it keeps the options that are not named here, as of a share. */
+  /** The original target of an edited mount. Its other options, such as those of a share, are preserved. */
   was: name.optional(),
 })
 export type MountSetting = z.infer<typeof mountSetting>
@@ -58,7 +58,7 @@ export const fileSetting = z.object({
   target: name,
   uid: z.string().max(32).default('0'),
   gid: z.string().max(32).default('0'),
-  /** As in 0o444. */
+  /** For example, 0o444. */
   mode: z.number().int().min(0).max(0o7777).default(0o444),
 })
 export type FileSetting = z.infer<typeof fileSetting>
@@ -68,7 +68,7 @@ export type LogSetting = z.infer<typeof logSetting>
 
 const pair = changing(['env', 'labels', 'containerLabels'], text).extend({ name: z.string().min(1).max(512) })
 
-/** Of the fields in the table of settings. */
+/** The change schema for all fields of one kind in the settings table. */
 const single = <K extends KindName>(kind: K) =>
   changing(fieldsOf(kind), kinds[kind].schema as (typeof kinds)[K]['schema'])
 

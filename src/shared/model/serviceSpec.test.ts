@@ -1,4 +1,4 @@
-// What the rules of the form refuse where zod alone would let it pass.
+// Covers the custom validation that goes beyond zod's built-in rules.
 import { expect, it } from 'vitest'
 import { AppError } from '../errors.ts'
 import { action } from '../actions/index.ts'
@@ -11,7 +11,7 @@ function refusal(schema: typeof serviceDraft | typeof labels | typeof action, in
   return AppError.fromZod(parsed.error)
 }
 
-it('refuses a port that is published twice, in whatever modes', () => {
+it('rejects a port that is published twice, even in different modes', () => {
   const port = { published: 80, target: 8080 }
   const ports = [port, { ...port, mode: 'host' }]
   expect(refusal(serviceDraft, { ...draft, ports })).toMatchObject({
@@ -22,7 +22,7 @@ it('refuses a port that is published twice, in whatever modes', () => {
   expect(serviceDraft.safeParse({ ...draft, ports: other }).success).toBe(true)
 })
 
-it('refuses a label named __proto__ at its field instead of leaving it out', () => {
+it('rejects a label named __proto__ instead of dropping it', () => {
   const given: unknown = JSON.parse('{"a":"1","__proto__":"2"}')
   const message = 'A key cannot be __proto__.'
   expect(refusal(labels, given)).toMatchObject({ field: '__proto__', message })
@@ -34,13 +34,13 @@ it('refuses a label named __proto__ at its field instead of leaving it out', () 
   expect(labelKey.safeParse('__proto__').error?.issues[0]?.message).toBe(message)
 })
 
-it('takes labels as they are, and none where they are left out', () => {
+it('accepts valid labels and defaults to none', () => {
   expect(labels.parse({ constructor: 'x', ' team ': 'blue' })).toEqual({ constructor: 'x', team: 'blue' })
   expect(serviceDraft.parse(draft).labels).toEqual({})
   expect(refusal(labels, 'x').message).toBe('Use an object.')
 })
 
-it('refuses constraints that the engine cannot read', () => {
+it('rejects constraints that Docker cannot parse', () => {
   const taken = (text: string): boolean => constraint.safeParse(text).success
   expect(['node.role == manager', 'NODE.ROLE!=Manager', 'node.ip==10.0.0.0/8'].filter(taken)).toHaveLength(3)
   expect(['node.role = manager', 'node.hostname ==', 'node.labels.a == "b"'].filter(taken)).toEqual([])

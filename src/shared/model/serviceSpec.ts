@@ -1,5 +1,4 @@
-// What a reader may ask for when creating a service: the form's fields, each with the reason why a value is refused.
-// The same rules run in the form and again in main.
+// The schema and validation messages for a new service. The form and the main process both validate with it.
 import { z } from 'zod'
 import { serviceChange } from './serviceChange.ts'
 
@@ -8,10 +7,10 @@ export const serviceName = z
   .string()
   .trim()
   .min(1, 'Give the service a name.')
-  .max(63, 'A service name has at most 63 characters.')
+  .max(63, 'The name must be at most 63 characters.')
   .regex(
     /^[a-zA-Z0-9](?:[-_.a-zA-Z0-9]*[a-zA-Z0-9])?$/,
-    'A name holds letters, digits, - _ and . only, and begins and ends with a letter or digit.',
+    'Use only letters, digits, hyphens, underscores and dots. Start and end with a letter or digit.',
   )
 
 /** An image reference: [registry[:port]/]path[:tag][@sha256:digest], lower-case path, no spaces. */
@@ -19,18 +18,18 @@ export const imageReference = z
   .string()
   .trim()
   .min(1, 'Enter an image.')
-  .max(512, 'An image reference has at most 512 characters.')
+  .max(512, 'The image reference must be at most 512 characters.')
   .regex(
     /^(?:(?:[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?(?:\.[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?)*|\[[0-9a-fA-F:]+\])(?::[0-9]+)?\/)?[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*(?:\/[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*)*(?::[\w][\w.-]{0,127})?(?:@[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,})?$/,
-    'An image reads [registry/]name[:tag], in lower case and without spaces, as in nginx:1.27.',
+    'Use the format [registry/]name[:tag], in lowercase and without spaces, such as nginx:1.27.',
   )
 
-/** Swarm stores replicas as uint64; more than a million is a slip of the finger, not a wish. */
+/** Swarm stores replicas as uint64, but more than a million is almost certainly a typo. */
 export const replicaCount = z
   .number('Enter a whole number.')
-  .int('Replicas are a whole number.')
+  .int('Enter a whole number.')
   .min(0, 'Replicas cannot be negative.')
-  .max(1_000_000, 'At most 1,000,000 replicas.')
+  .max(1_000_000, 'The maximum is 1,000,000 replicas.')
 
 /** `node.labels.disk==ssd`, `node.role!=manager`: the form swarmkit accepts (constraint.Parse). */
 export const constraint = z
@@ -46,10 +45,10 @@ export const labelKey = z
   .string()
   .trim()
   .min(1, 'Enter a key.')
-  .max(128, 'A key has at most 128 characters.')
-  .regex(/^[^\s=]+$/, 'A key has no spaces and no =.')
+  .max(128, 'A key must be at most 128 characters.')
+  .regex(/^[^\s=]+$/, 'A key cannot contain spaces or =.')
   .refine((key) => key !== '__proto__', protoReason)
-/** A record leaves out a key named __proto__ without a word: it is refused before, as the others are. */
+/** z.record silently drops a `__proto__` key, so it is rejected before the record is parsed. */
 export const labels = z
   .custom<Record<string, string>>(() => true)
   .superRefine((given, context) => {
@@ -57,26 +56,26 @@ export const labels = z
       context.addIssue({ code: 'custom', path: ['__proto__'], message: protoReason })
     }
   })
-  .pipe(z.record(labelKey, z.string().max(4096, 'A value has at most 4096 characters.')))
+  .pipe(z.record(labelKey, z.string().max(4096, 'A value must be at most 4096 characters.')))
 
-const envName = z.string().regex(/^[^=\s\0]+$/, 'A variable name has no spaces and no =.')
+const envName = z.string().regex(/^[^=\s\0]+$/, 'A variable name cannot contain spaces or =.')
 export const containerPath = z
   .string()
   .trim()
-  .regex(/^(?:\/|[A-Za-z]:\\)/, 'A path in the container begins with /.')
-/** Nanoseconds, as the Engine API counts them. */
+  .regex(/^(?:\/|[A-Za-z]:\\)/, 'The container path must start with /.')
+/** The Engine API's unit for durations. */
 const nanoseconds = z.number().int().min(0)
 
 export const updatePolicy = z.object({
   /** 0 = all at once. */
-  parallelism: z.number().int('A whole number.').min(0, 'Not negative.').max(10_000),
+  parallelism: z.number().int('Enter a whole number.').min(0, 'Enter 0 or more.').max(10_000),
   delayNs: nanoseconds,
   order: z.enum(['stop-first', 'start-first']),
   onFailure: z.enum(['pause', 'continue', 'rollback']),
   /** How long a task is watched for failure after it starts. */
   monitorNs: nanoseconds,
   /** 0 to 1. */
-  maxFailureRatio: z.number().min(0, 'Between 0 and 1.').max(1, 'Between 0 and 1.'),
+  maxFailureRatio: z.number().min(0, 'Enter a ratio from 0 to 1.').max(1, 'Enter a ratio from 0 to 1.'),
 })
 export type UpdatePolicy = z.infer<typeof updatePolicy>
 
@@ -88,7 +87,7 @@ export const serviceDraft = z
       z.object({ kind: z.literal('replicated'), replicas: replicaCount }),
       z.object({ kind: z.literal('global') }),
     ]),
-    /** The image's own where left out. */
+    /** If empty, the image's default is used. */
     command: z.array(z.string()).default([]),
     args: z.array(z.string()).default([]),
     env: z.array(z.object({ name: envName, value: z.string() })).default([]),
@@ -97,18 +96,18 @@ export const serviceDraft = z
     ports: z
       .array(
         z.object({
-          /** null: the engine chooses one (30000–32767). */
+          /** If null, Docker assigns a port from 30000 to 32767. */
           published: z
             .number()
             .int()
-            .min(1, 'A port is between 1 and 65535.')
-            .max(65535, 'A port is between 1 and 65535.')
+            .min(1, 'The port must be between 1 and 65535.')
+            .max(65535, 'The port must be between 1 and 65535.')
             .nullable(),
           target: z
             .number('Enter a port.')
             .int()
-            .min(1, 'A port is between 1 and 65535.')
-            .max(65535, 'A port is between 1 and 65535.'),
+            .min(1, 'The port must be between 1 and 65535.')
+            .max(65535, 'The port must be between 1 and 65535.'),
           protocol: z.enum(['tcp', 'udp', 'sctp']).default('tcp'),
           mode: z.enum(['ingress', 'host']).default('ingress'),
         }),
@@ -173,7 +172,7 @@ export const serviceDraft = z
         z.object({
           kind: z.literal('command'),
           /** Run by the container's shell. */
-          command: z.string().trim().min(1, 'Enter the command that tells health.'),
+          command: z.string().trim().min(1, 'Enter the health check command.'),
           intervalNs: nanoseconds,
           timeoutNs: nanoseconds,
           startPeriodNs: nanoseconds,
@@ -182,9 +181,9 @@ export const serviceDraft = z
       ])
       .nullable()
       .default(null),
-    /** Others, as in a change of a service that is there: secrets, configs, logging, user … */
+    /** Further settings, such as secrets, configs, logging and user, in the same format as a service edit. */
     settings: z.array(serviceChange).max(1000).optional(),
-    /** Send the registry login of this machine's docker config along (`--with-registry-auth`). */
+    /** Sends this computer's registry credentials to the swarm (`--with-registry-auth`). */
     withRegistryAuth: z.boolean().default(false),
   })
   .superRefine((draft, context) => {
@@ -192,13 +191,14 @@ export const serviceDraft = z
       context.addIssue({
         code: 'custom',
         path: ['maxPerNode'],
-        message: 'A global service runs once on each node; a limit a node is for replicated ones.',
+        message:
+          'A per-node limit applies only to replicated services. A global service runs one task on each node.',
       })
     }
     const taken = new Set<string>()
     for (const [index, port] of draft.ports.entries()) {
       if (port.published === null) continue
-      // The engine tells ports by number and protocol, whatever their mode.
+      // Docker identifies a port by its number and protocol, regardless of the mode.
       const key = `${port.published}/${port.protocol}`
       if (taken.has(key)) {
         context.addIssue({

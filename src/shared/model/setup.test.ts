@@ -1,4 +1,3 @@
-// What a machine of a set-up takes from the login that machines share.
 import { expect, it } from 'vitest'
 import { setupContract } from '../contract/setup.ts'
 import { machineEndpoint, setupMachine, sharedLogin } from './setup.ts'
@@ -12,13 +11,13 @@ const portOf = (way: object): number | null => {
   return endpoint.kind === 'ssh' ? endpoint.port : null
 }
 
-it('the port is the shared one unless the machine has its own', () => {
+it('uses the shared port unless the server has its own', () => {
   expect(portOf({})).toBe(2222)
   expect(portOf({ port: 22 })).toBe(22)
-  expect(() => portOf({ port: 70_000 })).toThrow('A port is between 1 and 65535.')
+  expect(() => portOf({ port: 70_000 })).toThrow('The port must be between 1 and 65535.')
 })
 
-it('a change of one choice leaves all others out', () => {
+it('changing one choice does not add defaults for the others', () => {
   expect(setupContract.change.input.parse({ id: 's1', choices: { name: 'fra' } })).toEqual({
     id: 's1',
     choices: { name: 'fra' },

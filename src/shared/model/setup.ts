@@ -1,4 +1,4 @@
-// A set-up: machines to take in, what was found on them, what will be done there, and how far that came.
+// A setup: the servers to add, their check results, the planned steps and the progress.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { machineCheck, reachProbe } from './machineCheck.ts'
@@ -7,71 +7,70 @@ import { setupChoices, withoutMachineSecrets } from './setupChoices.ts'
 export * from './machineCheck.ts'
 export * from './setupChoices.ts'
 
-/** Something that the run can repair on a machine before it joins. */
+/** A fix that setup can apply to a server before it joins. */
 export const repair = z.object({
   id: z.string(),
   machineId: z.string(),
-  /** As in `Install Docker`. */
+  /** For example, `Install Docker`. */
   label: z.string(),
-  /** The same as the operation lists it, as in `Install Docker on fra-1`. */
+  /** The step title in the operation, such as `Install Docker on fra-1`. */
   title: z.string(),
-  /** Exactly what runs there. */
+  /** The exact commands that run on the server. */
   commands: z.array(z.string()),
-  /** What it touches and how it is taken back; may be empty. */
+  /** What the fix changes and how to undo it. May be empty. */
   note: z.string(),
-  /** What was found, as in `Docker is not installed`. */
+  /** The problem, such as `Docker is not installed`. */
   finding: z.string(),
-  /** The machine cannot join without it: unticked, it holds the run back until somebody has done it by hand. */
+  /** The server cannot join without it. If deselected, setup is blocked until someone applies it manually. */
   needed: z.boolean(),
   chosen: z.boolean(),
 })
 export type Repair = z.infer<typeof repair>
 
-/** One step that a run takes, as the operation lists it under the same title. */
+/** A planned step. The operation lists it under the same title. */
 export const setupStep = z.object({
-  /** Null: it is about the whole swarm. */
+  /** Null if the step applies to the whole swarm. */
   machineId: z.string().nullable(),
-  /** As in `Join fra-3 as a worker`. */
+  /** For example, `Join fra-3 as a worker`. */
   title: z.string(),
-  /** The commands it amounts to; tokens are masked. */
+  /** The equivalent commands, with tokens masked. */
   commands: z.array(z.string()),
 })
 export type SetupStep = z.infer<typeof setupStep>
 
-/** `stopped`: a run ended in the middle; running again goes on, undo takes back what it did. */
+/** `stopped` means that a run was interrupted. It can be resumed or undone. */
 export const setupState = z.enum(['draft', 'running', 'stopped', 'undone', 'done'])
 
 export const setup = z.object({
   id: z.string(),
-  /** `new`: a swarm is made. `join`: machines are added to the swarm of `connectionId`. */
+  /** `new` creates a swarm. `join` adds servers to the swarm of `connectionId`. */
   kind: z.enum(['new', 'join']),
-  /** The swarm that is joined; of a new one, the saved connection once a run has begun. */
+  /** The swarm to join. For a new swarm, this is set to its saved connection once a run has started. */
   connectionId: z.string().nullable(),
   createdAt: z.iso.datetime(),
   updatedAt: z.iso.datetime(),
   state: setupState,
-  /** The operation that works on its machines, or did last; null once that is not known any more. */
+  /** The current or most recent operation. Null if it is no longer available. */
   operationId: z.string().nullable(),
   choices: setupChoices.transform(withoutMachineSecrets),
-  /** Machines whose password or passphrase is missing. */
+  /** Servers whose password or passphrase is missing. */
   secretsMissing: z.array(z.string()),
   checks: z.array(machineCheck),
   reach: z.array(reachProbe),
-  /** Managers that were recommended, in order, and why (or why not two). */
+  /** The recommended managers, in order, with an explanation (such as why two are not recommended). */
   recommendation: z.object({ managers: z.array(z.string()), text: z.string() }),
-  /** By machine: its host name as last known, and where the others reach it, as chosen, else as recommended. */
+  /** Each server's last known hostname, and its chosen or recommended advertise address. */
   places: z.record(z.string(), z.object({ name: z.string().nullable(), address: z.string().nullable() })),
   repairs: z.array(repair),
-  /** What a run would do now, without the repairs; empty while that is not known. */
+  /** The steps that a run would take, excluding repairs. Empty until they are known. */
   steps: z.array(setupStep),
-  /** What keeps it from being run: `details.machineId` tells where, `field` which choice. Null: it can be run. */
+  /** Why setup cannot run, or null. `details.machineId` identifies the server, and `field` the choice. */
   notReady: appErrorData.nullable(),
-  /** Machines that are in the swarm by now: they cannot be taken out here. */
+  /** Servers that have already joined the swarm, and so cannot be removed from the setup. */
   inside: z.array(z.string()),
 })
 export type Setup = z.infer<typeof setup>
 
-/** One line of the list of set-ups. */
 export const setupSummary = z.object({
   id: z.string(),
   kind: z.enum(['new', 'join']),
@@ -80,7 +79,7 @@ export const setupSummary = z.object({
   connectionId: z.string().nullable(),
   updatedAt: z.iso.datetime(),
   state: setupState,
-  /** It keeps the unlock key of the swarm that it made. */
+  /** Whether the setup holds the unlock key of the swarm that it created. */
   holdsKey: z.boolean(),
 })
 export type SetupSummary = z.infer<typeof setupSummary>

@@ -1,4 +1,4 @@
-// What the user chooses for a set-up: machines and how to log in there, what each becomes, and the swarm's own options.
+// The user's choices for a setup: the servers, their logins and roles, and the swarm options.
 import { z } from 'zod'
 import { assertNever } from '../errors.ts'
 import { pinnedImage } from '../imageTags.ts'
@@ -7,7 +7,7 @@ import { endpoint, sshAuth, withoutSecrets, type Endpoint } from './connection.t
 const sshEndpoint = endpoint.options[1]
 const sshParts = sshEndpoint.shape
 
-/** How to log in on machines that share it. Secrets are only ever inputs, as everywhere. */
+/** An SSH login that several servers share. Secrets are write-only. */
 export const sharedLogin = z.object({
   user: sshParts.user,
   port: sshParts.port,
@@ -16,11 +16,11 @@ export const sharedLogin = z.object({
 })
 export type SharedLogin = z.infer<typeof sharedLogin>
 
-/** One machine to take in. `shared` logs in as all of them; `own` has its whole endpoint; `local` is the engine here. */
+/** A server to add. `shared` uses the shared login, `own` has its own endpoint, `local` is this computer. */
 export const setupMachine = z.object({
   id: z.string().min(1).max(64),
   way: z.discriminatedUnion('kind', [
-    // Without the usual port as default: what is left out is as the shared login has it.
+    // The port has no default here, so that it falls back to the shared login's port.
     z.object({ kind: z.literal('shared'), host: sshParts.host, port: sshParts.port.unwrap().optional() }),
     z.object({ kind: z.literal('own'), endpoint: sshEndpoint }),
     z.object({ kind: z.literal('local'), socket: z.string().trim().min(1).default('/var/run/docker.sock') }),
@@ -28,7 +28,7 @@ export const setupMachine = z.object({
 })
 export type SetupMachine = z.infer<typeof setupMachine>
 
-/** How a machine is reached, with the login it shares filled in. */
+/** Resolves a server's endpoint, filling in the shared login if it uses that. */
 export function machineEndpoint(machine: SetupMachine, shared: SharedLogin): Endpoint {
   const { way } = machine
   switch (way.kind) {
@@ -51,10 +51,9 @@ export function machineEndpoint(machine: SetupMachine, shared: SharedLogin): End
   }
 }
 
-/** What a machine becomes. */
 export const machinePlan = z.object({
   role: z.enum(['manager', 'worker']),
-  /** The address the other nodes reach it at; one of those found on it. Null: the recommended one. */
+  /** The advertise address, which must be one of the server's addresses. Null uses the recommended one. */
   advertise: z.string().max(64).nullable(),
 })
 export type MachinePlan = z.infer<typeof machinePlan>
@@ -62,51 +61,50 @@ export type MachinePlan = z.infer<typeof machinePlan>
 const cidr = z
   .string()
   .trim()
-  .regex(/^\d{1,3}(\.\d{1,3}){3}\/\d{1,2}$/, 'An address pool reads like 10.0.0.0/8.')
+  .regex(/^\d{1,3}(\.\d{1,3}){3}\/\d{1,2}$/, 'Enter an address pool in CIDR notation, such as 10.0.0.0/8.')
 
-/** What is fixed when a swarm is made; ignored when machines join one that exists. */
+/** Options that are set when a swarm is created. Ignored when joining an existing swarm. */
 export const swarmOptions = z.object({
   addressPools: z.array(cidr).max(16).default([]),
-  /** Bits of the subnets cut from the pools. */
+  /** The prefix length of the subnets allocated from the pools. */
   subnetSize: z
     .number('Enter a number.')
-    .int('A whole number.')
-    .min(8, 'Between 8 and 29 bits.')
-    .max(29, 'Between 8 and 29 bits.')
+    .int('Enter a whole number.')
+    .min(8, 'Enter a prefix length from 8 to 29.')
+    .max(29, 'Enter a prefix length from 8 to 29.')
     .default(24),
   dataPathPort: z
     .number('Enter a port number.')
-    .int('A port is a whole number.')
-    .min(1024, 'A data path port is between 1024 and 49151.')
-    .max(49151, 'A data path port is between 1024 and 49151.')
+    .int('Enter a whole number.')
+    .min(1024, 'The data path port must be between 1024 and 49151.')
+    .max(49151, 'The data path port must be between 1024 and 49151.')
     .default(4789),
   autolock: z.boolean().default(false),
 })
 
 const image = z.string().trim().min(1, 'Enter an image.').max(512)
 
-/** Tests the network unless the user names another: it has sh, nc and httpd, and is small. */
+/** BusyBox is small and has the tools that the network test needs. */
 export const usualVerifyImage = pinnedImage('busybox')
 
-/** What the user chooses. */
 export const setupChoices = z.object({
   /** The name of the connection that will be saved. */
-  name: z.string().trim().min(1, 'Give the swarm a name.').max(60, 'A name has at most 60 characters.'),
+  name: z.string().trim().min(1, 'Give the swarm a name.').max(60, 'The name must be at most 60 characters.'),
   shared: sharedLogin,
-  machines: z.array(setupMachine).max(200, 'At most 200 machines at once.'),
-  /** By machine id; a machine without one gets the recommendation. */
+  machines: z.array(setupMachine).max(200, 'You can add at most 200 servers at once.'),
+  /** Keyed by server ID. A server without a plan gets the recommended one. */
   plans: z.record(z.string(), machinePlan),
   options: swarmOptions,
-  /** The image that tests the network between all nodes: it needs sh, nc and httpd, as busybox has. Null: it is not tested. */
+  /** The image for the network test. It needs sh, nc and httpd. Null skips the test. */
   verifyImage: image.nullable().default(usualVerifyImage),
-  /** By the id of a repair: whether the run does it. Left out: it does what it can. */
+  /** Whether to apply each repair, by ID. Repairs that are not listed are applied if possible. */
   repairs: z.record(z.string().max(200), z.boolean()).default({}),
-  /** Blocked ways that the user wants to go on with all the same: `machineId/about`. */
+  /** Blocked routes that the user has chosen to ignore, as `machineId/about`. */
   accepted: z.array(z.string().max(200)).max(5000),
 })
 export type SetupChoices = z.infer<typeof setupChoices>
 
-/** As it may leave the program. */
+/** Returns a copy that is safe to send to clients. */
 export const withoutMachineSecrets = (choices: SetupChoices): SetupChoices => {
   const bare = (auth: SetupChoices['shared']['auth']): SetupChoices['shared']['auth'] => {
     if (auth.kind === 'key') return { ...auth, passphrase: null }

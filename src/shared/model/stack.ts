@@ -1,30 +1,33 @@
-// A stack as files, as a plan, and as what was deployed before.
+// Stack files, deploy plans and revisions.
 import { z } from 'zod'
 import { dataRisk } from './dataRisk.ts'
 import { templateAnswers } from './template.ts'
 
-/** What `docker stack deploy` takes as a stack's name. */
+/** The names that `docker stack deploy` accepts. */
 export const stackName = z
   .string()
   .trim()
   .min(1, 'Enter a name.')
   .max(63)
-  .regex(/^[A-Za-z0-9][A-Za-z0-9_.-]*$/, 'A stack’s name holds letters, digits, -, _ and . only.')
+  .regex(
+    /^[A-Za-z0-9][A-Za-z0-9_.-]*$/,
+    'Use only letters, digits, hyphens, underscores and dots in the stack name.',
+  )
 
-const filePath = z.string().trim().min(1, 'Name the file.').max(1024)
+const filePath = z.string().trim().min(1, 'Enter a file name.').max(1024)
 
-/** One file beside others, by its path from the stack's folder, with / between the parts. */
+/** `path` is relative to the stack's folder and uses / as the separator. */
 export const stackFile = z.object({
   path: filePath,
   text: z.string().max(8_000_000),
-  /** base64 for what is no text. */
+  /** Binary files use base64. */
   encoding: z.enum(['utf8', 'base64']).default('utf8'),
 })
 export type StackFile = z.infer<typeof stackFile>
 
 /** An empty `ref` is the default branch, and an empty `path` is the repository's root. */
 export const gitLocation = z.object({
-  url: z.string().trim().min(1, 'Enter the repository’s address.').max(4096),
+  url: z.string().trim().min(1, 'Enter the repository URL.').max(4096),
   ref: z.string().trim().max(300),
   path: z.string().trim().max(4096),
 })
@@ -34,13 +37,13 @@ const gitOrigin = gitLocation.extend({
   commit: z.string().max(64),
   /** When the files were read from the repository. A rollback keeps the old time. */
   readAt: z.iso.datetime().optional(),
-  /** Of the Compose files as they were committed. It shows whether they were edited, even if the commit is gone. */
+  /** The digest of the committed Compose files. It reveals local edits even if the commit is gone. */
   composeDigest: z.string().max(64).optional(),
 })
 export type GitOrigin = z.infer<typeof gitOrigin>
 
 /**
- * The origin that a stack follows: that of the files which were read from Git last. A rollback does not change it.
+ * The origin that a stack tracks, which is the one most recently read from Git. A rollback does not change it.
  * Undefined if the newest revision is not from Git.
  * @param revisions newest first
  */
@@ -56,34 +59,34 @@ export function lastReadFromGit(
   return origins.find(({ commit }, at) => origins.slice(at + 1).every((older) => older.commit !== commit))
 }
 
-/** All that loading a stack needs; nothing else is read from anywhere. */
+/** The complete input for loading a stack. The loader reads nothing else. */
 export const stackSource = z.object({
-  /** Compose files, `.env`, files of env_file, configs and secrets. What a secret reads is never stored. */
+  /** Compose files, `.env`, and the files for env_file, configs and secrets. Secret files are never stored. */
   files: z.array(stackFile).min(1).max(500),
-  /** Which of them are merged, in this order. */
+  /** The Compose files to merge, in order. */
   compose: z.array(filePath).min(1).max(20),
-  /** Variables given beside the files; they win over `.env`. */
+  /** Additional variables. They take precedence over `.env`. */
   env: z.record(z.string(), z.string()).default({}),
-  /** False: as for `docker stack deploy`, `.env` is a file like others, and fills in nothing. */
+  /** If false, `.env` is not used for interpolation, which matches `docker stack deploy`. */
   readsDotEnv: z.boolean().optional(),
-  /** Profiles that are on; services of others stay out. */
+  /** The active profiles. Services in other profiles are excluded. */
   profiles: z.array(z.string()).default([]),
-  /** True: so it is when the file is read, as for `docker compose`; else a file with profiles is adapted first. */
+  /** If true, profiles apply on load, as in `docker compose`. Otherwise a file with profiles must be adapted. */
   choosesProfiles: z.boolean().optional(),
-  /** Files of secrets that are not given again: those secrets stay as they are live. */
+  /** Secret files that are not supplied again. Their live secrets stay unchanged. */
   kept: z.array(filePath).max(500).optional(),
-  /** A revision, by its id: the variables that were given for it hold where `env` has none of the name. */
+  /** The ID of a revision whose variables are inherited, unless `env` overrides them. */
   variablesOf: z.string().max(100).optional(),
-  /** Names of those that do not hold any more. */
+  /** Names of variables that are not inherited from that revision. */
   withoutVariables: z.array(z.string()).max(1000).optional(),
   /**
-   * Where they were read, on the machine that Swarmdeck runs on: relative binds begin at the folder, as the docker CLI
-   * makes them, and PWD and HOME stand for both.
+   * The local folder that the files came from, and the home folder. They provide PWD and HOME. As in the Docker
+   * CLI, relative bind mounts resolve against `folder`.
    */
   origin: z.object({ folder: z.string().max(4096), home: z.string().max(4096) }).optional(),
-  /** The repository that they were read from, and the commit of then. */
+  /** The repository and commit that the files came from. */
   git: gitOrigin.optional(),
-  /** The template that they were made of, with what was answered, but for passwords. */
+  /** The template that generated the files, and the user's answers without passwords. */
   template: z
     .object({
       catalogue: z.string().max(4096),
@@ -92,7 +95,7 @@ export const stackSource = z.object({
       version: z.string().max(100),
       digest: z.string().max(64),
       answers: templateAnswers,
-      /** The compose file as the template made it, and digests of the files beside it: what was changed since is told from them. */
+      /** The generated Compose file and digests of the other files, for detecting later edits. */
       compose: z.string().max(8_000_000),
       files: z.record(z.string(), z.string()),
     })
@@ -101,7 +104,7 @@ export const stackSource = z.object({
 export type StackSource = z.infer<typeof stackSource>
 export type StackSourceInput = z.input<typeof stackSource>
 
-/** Where in which file; lines and columns from 1, the end exclusive. */
+/** A range in a file. Lines and columns are 1-based, and the end is exclusive. */
 export const composePlace = z.object({
   file: z.string(),
   line: z.number().int(),
@@ -111,26 +114,26 @@ export const composePlace = z.object({
 })
 export type ComposePlace = z.infer<typeof composePlace>
 
-/** One thing to say about a file, at its place, in a plain sentence. */
+/** A diagnostic for a Compose file. */
 export const composeProblem = z.object({
-  /** `error`: cannot be deployed as it is. `warning`: is ignored, or likely not meant. `note`: good to know. */
+  /** `error` blocks a deploy. `warning` marks something that is ignored or probably a mistake. */
   severity: z.enum(['error', 'warning', 'note']),
-  /** Stable, as in `compose.unknownKey`. */
+  /** A stable code, such as `compose.unknownKey`. */
   code: z.string(),
   /** What is wrong and why. */
   message: z.string(),
   /** What to do; may be empty. */
   hint: z.string(),
-  /** As in `services.web.ports[0]`; empty for the file as such. */
+  /** For example, `services.web.ports[0]`. Empty for the file as a whole. */
   path: z.string(),
   place: composePlace.nullable(),
 })
 export type ComposeProblem = z.infer<typeof composeProblem>
 
-/** What a look at the files alone tells; no engine is asked. */
+/** The result of validating the files without contacting Docker. */
 export const stackCheck = z.object({
   problems: z.array(composeProblem),
-  /** Of the files as loaded; empty where they could not be. */
+  /** These lists are empty if the files could not be loaded. */
   services: z.array(z.object({ name: z.string(), image: z.string(), place: composePlace.nullable() })),
   networks: z.array(z.string()),
   volumes: z.array(z.string()),
@@ -140,50 +143,50 @@ export const stackCheck = z.object({
   variables: z.array(
     z.object({
       name: z.string(),
-      /** Null where it has none, or where it may be a secret (`hidden`). */
+      /** Null if the variable is unset, or hidden because it may be a secret. */
       value: z.string().nullable(),
-      /** `revision`: given for the deploy that the files go on from. */
+      /** `revision` means that the value is inherited from an earlier deploy. */
       from: z.enum(['given', 'revision', 'envFile', 'default', 'missing']),
       places: z.array(composePlace),
     }),
   ),
-  /** Files that are named and were not given. */
+  /** Files that are referenced but were not supplied. */
   missingFiles: z.array(z.object({ path: z.string(), neededBy: z.string() })),
-  /** Whether Swarm takes it as it is; else it was written for one machine and wants adapting. */
+  /** False if the files were written for a single host and must be adapted for Swarm. */
   fitsSwarm: z.boolean(),
 })
 export type StackCheck = z.infer<typeof stackCheck>
 
-/** One change that makes a file for one machine fit a swarm. */
+/** One change that adapts a single-host Compose file for Swarm. */
 export const adaptation = z.object({
-  /** Stable, as in `services.web.build`. */
+  /** A stable ID, such as `services.web.build`. */
   id: z.string(),
-  /** Null where it concerns the file as such. */
+  /** Null if the change applies to the file as a whole. */
   service: z.string().nullable(),
   key: z.string(),
-  /** `changed`: becomes something else. `dropped`: Swarm ignores it. `refused`: Swarm cannot do it at all. `asked`: the user chooses. */
+  /** `changed`: rewritten. `dropped`: ignored by Swarm. `refused`: unsupported. `asked`: the user must choose. */
   effect: z.enum(['changed', 'dropped', 'refused', 'asked']),
-  /** As in `build becomes the image registry.lab:5000/shop_web:1`. */
+  /** For example, `build becomes the image registry.lab:5000/shop_web:1`. */
   title: z.string(),
   reason: z.string(),
   /** What the user may do about it; may be empty. */
   hint: z.string(),
-  /** Whether it is applied; one that is off leaves the key as it is. */
+  /** Whether the change is applied. If false, the key stays unchanged. */
   on: z.boolean(),
   switchable: z.boolean(),
-  /** Where there is more than one way, as for volumes: local, NFS, CIFS. */
+  /** The alternatives, if there are several. For volumes, they are local, NFS and CIFS. */
   ways: z.array(z.object({ id: z.string(), label: z.string() })),
   way: z.string().nullable(),
-  /** Text that the way needs, such as the image's name. */
+  /** Input for the selected alternative, such as an image name. */
   text: z.string().nullable(),
-  /** Where it is about a build: what is built, for the form of image.build, variables filled in. The folder is as the file gives it. */
+  /** For a `build` key, the interpolated values for the image.build form. `context` is as written in the file. */
   build: z
     .object({
-      /** `text` as an engine takes it. */
+      /** `text` in the form that Docker accepts. */
       image: z.string(),
       context: z.string(),
       dockerfile: z.string(),
-      /** What the Dockerfile says, where the Compose file holds it. */
+      /** The Dockerfile's contents, if they are inlined in the Compose file. */
       inline: z.string().optional(),
       target: z.string().nullable(),
       args: z.record(z.string(), z.string()),
@@ -193,7 +196,7 @@ export const adaptation = z.object({
 })
 export type Adaptation = z.infer<typeof adaptation>
 
-/** What the user decided about an adaptation, by its id. */
+/** The user's choices, keyed by adaptation ID. */
 export const adaptChoices = z.record(
   z.string(),
   z.object({ on: z.boolean().optional(), way: z.string().optional(), text: z.string().optional() }),
@@ -202,29 +205,29 @@ export type AdaptChoices = z.infer<typeof adaptChoices>
 
 export const resolveImage = z.enum(['always', 'changed', 'never'])
 
-/** One field that differs, in words and values as a reader would write them. */
+/** A changed field, with its values formatted for display. */
 export const planField = z.object({
-  /** As in `image` or `update_config.parallelism`. */
+  /** For example, `image` or `update_config.parallelism`. */
   name: z.string(),
-  /** Null: not there. */
+  /** Null means not set. */
   now: z.string().nullable(),
   after: z.string().nullable(),
-  /** True where the live value was not made by the last deploy from here: somebody changed it by hand. */
+  /** True if the live value was changed manually after Swarmdeck's last deploy. */
   drift: z.boolean(),
 })
 export type PlanField = z.infer<typeof planField>
 
-/** A volume as the nodes have it that may run its tasks, and any other that has it. */
+/** A volume's state on each node that can run its tasks or that already has it. */
 export const planVolume = z.object({
-  /** What the files make it of, as in `type: nfs`, the driver first; passwords left out. Null: it is made elsewhere. */
+  /** The driver and options in the files, such as `type: nfs`, without passwords. Null for an external volume. */
   asked: z.record(z.string(), z.string()).nullable(),
   nodes: z.array(
     z.object({
       hostname: z.string(),
-      /** `differs`: it is there with other options, and stays so. `unread`: the node could not be asked. */
+      /** `differs`: it exists with other options, which will not change. `unread`: the node was unreachable. */
       state: z.enum(['there', 'differs', 'absent', 'unread']),
       options: z.record(z.string(), z.string()),
-      /** The keys that differ; `password` for what the options leave out. */
+      /** The option keys that differ. Can include `password`, even though `options` omits it. */
       differs: z.array(z.string()),
     }),
   ),
@@ -233,50 +236,50 @@ export type PlanVolume = z.infer<typeof planVolume>
 
 export const planItem = z.object({
   kind: z.enum(['service', 'network', 'secret', 'config', 'volume']),
-  /** As the engine calls it, as in `shop_api`. */
+  /** The name in Docker, such as `shop_api`. */
   name: z.string(),
   id: z.string().nullable(),
-  /** `leave`: no field differs. `replace`: removed and made anew, as for a network whose driver changes. */
+  /** `leave`: unchanged. `replace`: removed and recreated, such as a network whose driver changes. */
   verb: z.enum(['create', 'update', 'replace', 'leave', 'remove']),
-  /** Whether tasks restart; false for what changes in place. */
+  /** False if the change applies without restarting tasks. */
   restarts: z.boolean(),
   /** Tasks that restart or start. */
   tasks: z.number().int(),
   fields: z.array(planField),
-  /** How many fields there are in all, for `7 of 41 fields`. */
+  /** The total number of fields, as in `7 of 41 fields`. */
   fieldCount: z.number().int(),
-  /** One clause: why it restarts or not, or what stays. */
+  /** One clause on why tasks do or do not restart, or on what is kept. */
   note: z.string(),
-  /** Of volumes only. */
+  /** Set only for volumes. */
   volume: planVolume.optional(),
 })
 export type PlanItem = z.infer<typeof planItem>
 
-/** What a secret or config is to be called in the swarm, so that it is made anew with its changed content. */
+/** A new name for a secret or config whose content changed, so that it is created as a new object. */
 export const newObjectName = z.object({
   kind: z.enum(['secret', 'config']),
-  /** What the files call it. */
+  /** Its key in the Compose file. */
   key: z.string(),
-  /** The next free one, as in `shop_motd_v2`. */
+  /** The next unused name, such as `shop_motd_v2`. */
   name: z.string(),
 })
 export type NewObjectName = z.infer<typeof newObjectName>
 
-/** Something that stands in the way, or that a reader should know before. */
+/** A problem that blocks a deploy, or something the user should know beforehand. */
 export const planFinding = z.object({
   severity: z.enum(['error', 'warning', 'note']),
-  /** As in `plan.networkMissing`, `plan.portTaken`, `plan.noNodeFits`. */
+  /** For example, `plan.networkMissing`, `plan.portTaken`, `plan.noNodeFits`. */
   code: z.string(),
   message: z.string(),
   hint: z.string(),
-  /** The item it is about. */
+  /** The name of the affected plan item. */
   item: z.string().nullable(),
-  /** Of that item, where a service may have the same name: a volume, a secret, a config. */
+  /** Distinguishes a volume, secret or config from a service with the same name. */
   kind: planItem.shape.kind.optional(),
   place: composePlace.nullable(),
-  /** Written into the files, this settles it. */
+  /** Writing this name into the files resolves the finding. */
   newName: newObjectName.optional(),
-  /** Creating this volume settles it. */
+  /** Creating this volume resolves the finding. */
   newVolume: z
     .object({
       name: z.string(),
@@ -289,32 +292,32 @@ export const planFinding = z.object({
 export type PlanFinding = z.infer<typeof planFinding>
 
 export const stackPlan = z.object({
-  /** By this it is deployed. Kept in main's memory for an hour. */
+  /** Pass this ID to deploy the plan. The main process keeps it in memory for an hour. */
   id: z.string(),
   connectionId: z.string(),
   stack: z.string(),
   /** In the order in which they are applied. */
   items: z.array(planItem),
   findings: z.array(planFinding),
-  /** True where an error among the findings forbids deploying. */
+  /** True if an error in `findings` prevents the deploy. */
   blocked: z.boolean(),
   /** Services that the deploy would separate from their data. It then needs `acceptDataLoss`. */
   dataRisks: z.array(dataRisk).optional(),
   prune: z.boolean(),
   resolveImage,
-  /** The docker command line(s) that would do the same. */
+  /** The equivalent Docker commands. */
   commands: z.array(z.string()),
-  /** The revision that is live as far as known here. */
+  /** The live revision, as far as Swarmdeck knows. */
   revision: z.number().int().nullable(),
   asOf: z.iso.datetime(),
 })
 export type StackPlan = z.infer<typeof stackPlan>
 
-/** One deploy of a stack from here, with what became of it. */
+/** One deploy of a stack by Swarmdeck, and its outcome. */
 export const stackRevision = z.object({
   id: z.string(),
   stack: z.string(),
-  /** 1, 2, 3 … a stack. */
+  /** Counts from 1 for each stack. */
   number: z.number().int(),
   at: z.iso.datetime(),
   who: z.string(),
@@ -329,10 +332,10 @@ export const stackRevision = z.object({
 })
 export type StackRevision = z.infer<typeof stackRevision>
 
-/** What is live of a service otherwise than it was deployed from here. */
+/** The differences between a live service and its last deploy by Swarmdeck. */
 export const serviceDrift = z.object({
   service: z.string(),
-  /** `now`: what is live; `after`: what was deployed, null where it had none or that is not known. */
+  /** `now` is the live value. `after` is the deployed value, or null if it was unset or is unknown. */
   fields: z.array(planField),
 })
 export type ServiceDrift = z.infer<typeof serviceDrift>

@@ -1,50 +1,53 @@
-// The swarm as such: its settings, its CA, its tokens, its backups. From GET /swarm (SwarmInspect) unless said.
+// Swarm-wide settings, CA, tokens and backups. Values come from GET /swarm (SwarmInspect) unless noted.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 
-/** As the engine has it: `protocol` is always `cfssl` today. */
+/** Docker currently supports only the `cfssl` protocol. */
 export const externalCa = z.object({
   protocol: z.literal('cfssl').default('cfssl'),
-  url: z.url({ protocol: /^https$/, error: 'An external CA is reached with https://.' }),
-  /** PEM of the root that the external CA signs for; empty for the swarm's own, which the engine then fills in. */
+  url: z.url({ protocol: /^https$/, error: 'The URL of an external CA must start with https://.' }),
+  /** The external CA's root certificate in PEM format. If empty, Docker uses the swarm's own root. */
   caCert: z
     .string()
     .max(64 * 1024)
     .default(''),
 })
 
-/** What can be changed of a swarm. Durations in seconds; ticks are of one second. */
+/** The editable swarm settings. Durations are in seconds, and one tick is one second. */
 export const swarmSettings = z.object({
-  /** Ended tasks kept for each slot (TaskHistoryRetentionLimit); -1 keeps all. */
+  /** Stopped tasks kept for each slot (TaskHistoryRetentionLimit); -1 keeps all. */
   taskHistory: z
     .number('Enter a number.')
-    .int('A whole number.')
-    .min(-1, 'At least 0, or -1 for all.')
-    .max(1000, 'At most 1000.'),
+    .int('Enter a whole number.')
+    .min(-1, 'Enter 0 or more, or -1 to keep all.')
+    .max(1000, 'Enter at most 1000.'),
   /** How often agents report (Dispatcher.HeartbeatPeriod). */
-  heartbeatSeconds: z.number('Enter a number.').min(0.1, 'At least 0.1 s.').max(3600, 'At most 3600 s.'),
+  heartbeatSeconds: z
+    .number('Enter a number.')
+    .min(0.1, 'Enter at least 0.1 s.')
+    .max(3600, 'Enter at most 3600 s.'),
   /** Log entries between Raft snapshots (Raft.SnapshotInterval). */
   snapshotInterval: z
     .number('Enter a number.')
-    .int('A whole number.')
-    .min(1, 'At least 1.')
-    .max(1_000_000_000, 'At most 1,000,000,000.'),
+    .int('Enter a whole number.')
+    .min(1, 'Enter at least 1.')
+    .max(1_000_000_000, 'Enter at most 1,000,000,000.'),
   /** Snapshots kept besides the newest (Raft.KeepOldSnapshots). */
   keepOldSnapshots: z
     .number('Enter a number.')
-    .int('A whole number.')
-    .min(0, 'At least 0.')
-    .max(1000, 'At most 1000.'),
-  /** How long node certificates are valid; the engine refuses less than an hour (CAConfig.NodeCertExpiry). */
+    .int('Enter a whole number.')
+    .min(0, 'Enter 0 or more.')
+    .max(1000, 'Enter at most 1000.'),
+  /** How long node certificates are valid. Docker rejects less than an hour (CAConfig.NodeCertExpiry). */
   certificateSeconds: z
     .number('Enter a number.')
-    .min(3600, 'At least one hour.')
-    .max(10 * 365 * 86400, 'At most ten years.'),
+    .min(3600, 'Enter at least one hour.')
+    .max(10 * 365 * 86400, 'Enter at most ten years.'),
   externalCas: z.array(externalCa).max(16),
 })
 export type SwarmSettings = z.infer<typeof swarmSettings>
 
-/** The same as the engine has them, whoever set them: the CLI takes what is asked for above as out of range. */
+/** The settings as Docker reports them. There are no limits, because the CLI accepts values outside ours. */
 export const seenSwarmSettings = z.object({
   taskHistory: z.number(),
   heartbeatSeconds: z.number(),
@@ -58,38 +61,36 @@ export const joinRole = z.enum(['worker', 'manager'])
 export type JoinRole = z.infer<typeof joinRole>
 
 /**
- * A manager that others look for where it no longer is: its address in the Raft state is that of the machine it was
- * restored from. Each `host:port`.
+ * A restored manager whose Raft state still has the address of the original host. Both addresses are `host:port`.
  */
 export const oldAddress = z.object({
   nodeId: z.string(),
   name: z.string(),
-  /** What nodes that join are told. */
+  /** The stale address that joining nodes receive. */
   told: z.string(),
-  /** Where it is reached. */
+  /** The manager's actual address. */
   now: z.string(),
 })
 export type OldAddress = z.infer<typeof oldAddress>
 
-/** The connected manager advertises an address that its machine no longer has: no node finds it there. */
+/** The connected manager advertises an address that its host no longer has, so other nodes cannot reach it. */
 export const goneAddress = z.object({
   name: z.string(),
-  /** Without a port, as `now`. */
+  /** Neither `old` nor `now` includes a port. */
   old: z.string(),
-  /** The machine's likeliest address. */
+  /** The host's most likely current address. */
   now: z.string(),
-  /** What renews it. */
+  /** The commands that update the address. */
   commands: z.array(z.string()),
 })
 export type GoneAddress = z.infer<typeof goneAddress>
 
-/** All but four characters at each end of what makes a token secret. */
 export const swarmDetails = z.object({
   swarmId: z.string(),
   createdAt: z.string(),
   updatedAt: z.string(),
   settings: seenSwarmSettings,
-  /** Seconds; fixed when the swarm was made. */
+  /** In seconds. Set when the swarm is created. */
   electionTicks: z.number().int(),
   heartbeatTicks: z.number().int(),
   autolock: z.boolean(),
@@ -98,20 +99,20 @@ export const swarmDetails = z.object({
   defaultAddressPool: z.array(z.string()),
   subnetSize: z.number().int(),
   dataPathPort: z.number().int(),
-  /** As in `SWMTKN-1-3p9k…x7q2`; the whole one only with `swarm.joinToken`. */
+  /** Shows four characters at each end of the secret (`SWMTKN-1-3p9k…x7q2`). `swarm.joinToken` has it in full. */
   maskedTokens: z.object({ worker: z.string(), manager: z.string() }),
   /** `host:2377` that a new node would be given. */
   joinAddress: z.string(),
-  /** Of the connected manager; null where it is well. */
+  /** Set if the connected manager has a stale address. */
   oldAddress: oldAddress.nullable(),
-  /** Left out where its machine could not be asked. */
+  /** Omitted if the manager's host could not be checked. */
   goneAddress: goneAddress.nullish(),
   ca: z.object({
-    /** As the certificate says; null where it cannot be read. */
+    /** Null if the certificate cannot be parsed. */
     validUntil: z.iso.datetime().nullable(),
     /** SHA-256 of the certificate, hexadecimal. */
     fingerprint: z.string(),
-    /** A rotation is under way (RootRotationInProgress). */
+    /** A rotation is in progress (RootRotationInProgress). */
     rotating: z.boolean(),
   }),
 })
@@ -126,20 +127,20 @@ export const joinToken = z.object({
 })
 export type JoinToken = z.infer<typeof joinToken>
 
-/** How long a node's certificate lasts. Read on the node itself, so it needs the link to it. */
+/** A node certificate's validity period. Reading it requires a direct connection to the node. */
 export const nodeCertificate = z.object({
   nodeId: z.string(),
   hostname: z.string(),
   from: z.iso.datetime().nullable(),
   until: z.iso.datetime().nullable(),
-  /** Signed by the present root (from the node's TLSInfo; true for all nodes outside a rotation). */
+  /** Signed by the current root (from the node's TLSInfo; true for all nodes outside a rotation). */
   currentRoot: z.boolean(),
   /** Why it could not be read. */
   error: appErrorData.nullable(),
 })
 export type NodeCertificate = z.infer<typeof nodeCertificate>
 
-/** A copy of one manager's Raft state, kept in the data folder of this program. */
+/** A backup of one manager's Raft state, stored in Swarmdeck's data folder. */
 export const backup = z.object({
   id: z.string(),
   swarmId: z.string(),
@@ -147,29 +148,34 @@ export const backup = z.object({
   node: z.string(),
   nodeAddress: z.string(),
   engineVersion: z.string(),
-  /** With autolock the copy is useless without the unlock key of that time. */
+  /** With autolock, a restore needs the unlock key from the time of the backup. */
   autolock: z.boolean(),
   at: z.iso.datetime(),
   bytes: z.number().int(),
-  /** Hexadecimal, of the archive. */
+  /** The archive's checksum in hexadecimal. */
   sha256: z.string(),
-  /** The file's path on the machine where Swarmdeck runs. */
+  /** The file's path on the computer that runs Swarmdeck. */
   path: z.string(),
 })
 export type Backup = z.infer<typeof backup>
 
-/** One manager as far as can be told while nobody leads. */
+/** A manager's state, as far as it can be determined while the swarm has no leader. */
 export const managerOutlook = z.object({
-  /** Empty where only its address is known. */
+  /** Empty if only its address is known. */
   nodeId: z.string(),
   name: z.string(),
   address: z.string(),
   /**
-   * `connected`: the engine this connection talks to. `running`: its engine answers and is in the swarm. `locked`: waits
-   * for the unlock key. `engineDown`: the machine answers, its engine does not. `partDown`: its engine answers, its part in
-   * the swarm does not run; `expired`: because its certificate has expired. `otherSwarm`: it is in no swarm or in another
-   * one. `unreachable`: no answer at all. `loginRefused`: its machine answers and lets nobody in from here; it is not
-   * asked again by itself. `unknown`: there is no link to ask it.
+   * - `connected`: this connection uses it.
+   * - `running`: Docker is responding and is in the swarm.
+   * - `locked`: it is waiting for the unlock key.
+   * - `engineDown`: the host is responding, but Docker is not.
+   * - `partDown`: Docker is responding, but its swarm component is not running.
+   * - `expired`: like `partDown`, because its certificate has expired.
+   * - `otherSwarm`: it is in a different swarm, or in none.
+   * - `unreachable`: the host is not responding.
+   * - `loginRefused`: the host rejected the login. It is not retried automatically.
+   * - `unknown`: there is no connection to the node.
    */
   state: z.enum([
     'connected',
@@ -183,16 +189,16 @@ export const managerOutlook = z.object({
     'loginRefused',
     'unknown',
   ]),
-  /** What was found, one clause. */
+  /** A one-clause explanation of the state. */
   detail: z.string(),
   error: appErrorData.nullable(),
 })
 export type ManagerOutlook = z.infer<typeof managerOutlook>
 
-/** What a manager without quorum still tells, and what to do about it, in order. */
+/** The diagnosis of a lost quorum, and the recovery steps in order. */
 export const recovery = z.object({
   swarmId: z.string(),
-  /** Whether the swarm can decide anything at this moment. */
+  /** Whether the swarm currently has a quorum. */
   quorum: z.boolean(),
   managers: z.array(managerOutlook),
   /** Managers needed for a majority, and those that are up. */
@@ -200,11 +206,11 @@ export const recovery = z.object({
   up: z.number().int(),
   steps: z.array(
     z.object({
-      /** `start`, `unlock` and `reach` bring a manager back and lose nothing; `force` is last. */
+      /** `start`, `unlock` and `reach` bring a manager back without data loss. `force` is the last resort. */
       kind: z.enum(['reach', 'start', 'unlock', 'restore', 'force', 'rejoin', 'done']),
       title: z.string(),
       detail: z.string(),
-      /** The manager it is about: an index into `managers`; null for the swarm as a whole. */
+      /** An index into `managers`. Null if the step applies to the whole swarm. */
       manager: z.number().int().nullable(),
       commands: z.array(z.string()),
     }),

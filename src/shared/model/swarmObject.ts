@@ -1,27 +1,27 @@
-// A secret or config as the swarm keeps it, with the services that use it. Never what a secret holds.
+// The metadata of a secret or config, and the services that use it. Never includes a secret's value.
 import { z } from 'zod'
 
 export const objectKind = z.enum(['secret', 'config'])
 export type ObjectKind = z.infer<typeof objectKind>
 
-/** A service that uses it, and as what. */
+/** A service's reference to a secret or config. */
 export const objectUser = z.object({
   serviceId: z.string(),
   service: z.string(),
   stack: z.string().nullable(),
-  /** The file in the container as the service names it: relative ones lie in /run/secrets, or in / for configs. */
+  /** The file path from the service spec. Relative paths are under /run/secrets, or under / for configs. */
   target: z.string(),
-  /** Empty where it is no file but read by the engine: a credential spec. */
+  /** Empty for a credential spec, which Docker reads instead of mounting it as a file. */
   uid: z.string(),
   gid: z.string(),
-  /** As in 0o444; null where it is no file. */
+  /** For example, 0o444. Null for a credential spec. */
   mode: z.number().int().nullable(),
-  /** The service's last update stopped in the middle: some of its tasks may still be those of before. */
+  /** The service's last update is paused, so some tasks may still have the previous spec. */
   paused: z.boolean(),
 })
 export type ObjectUser = z.infer<typeof objectUser>
 
-/** Where the container finds it, whole. */
+/** Resolves the target to an absolute path. */
 export function pathInContainer(
   kind: ObjectKind,
   { target, mode }: Pick<ObjectUser, 'target' | 'mode'>,
@@ -39,14 +39,14 @@ export const swarmObject = z.object({
   version: z.number().int(),
   labels: z.record(z.string(), z.string()),
   stack: z.string().nullable(),
-  /** The plugin that keeps the value; null where the swarm does. */
+  /** The plugin that stores the value. Null if the swarm stores it. */
   driver: z.string().nullable(),
-  /** The template driver, as in `golang`; null where the value is taken as it is. */
+  /** The template driver, such as `golang`. Null if the value is not a template. */
   templating: z.string().nullable(),
-  /** How much a config holds; null for secrets, whose values the engine never gives out. */
+  /** The size of a config. Null for secrets, because Docker never returns their values. */
   bytes: z.number().int().nullable(),
   users: z.array(objectUser),
-  /** Services that use it no more, but would again if they were rolled back. */
+  /** Services that no longer use the object but would need it after a rollback. */
   rollbacks: z.array(z.string()),
   createdAt: z.string(),
   updatedAt: z.string(),

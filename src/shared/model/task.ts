@@ -20,7 +20,7 @@ export const taskState = z.enum([
 ])
 export type TaskState = z.infer<typeof taskState>
 
-/** How a task is drawn: see the comb in the look. */
+/** A simplified task state for display. */
 export const taskPhase = z.enum(['running', 'starting', 'stopping', 'pending', 'failed', 'complete', 'ended'])
 export type TaskPhase = z.infer<typeof taskPhase>
 
@@ -36,18 +36,18 @@ export const task = z.object({
   state: taskState,
   desiredState: taskState,
   phase: taskPhase,
-  /** Status.Message, as in `started`. */
+  /** Status.Message, such as `started`. */
   message: z.string(),
-  /** Status.Err, untouched but for passwords of shares that a mount failed at. */
+  /** Status.Err, with share passwords removed from mount errors. */
   error: z.string().nullable(),
   exitCode: z.number().int().nullable(),
   containerId: z.string().nullable(),
   image: z.string(),
-  /** Unplanned ends of tasks in the same slot (or on the same node) before this one, as far as they are known. */
+  /** The number of known unplanned exits in the same slot (or on the same node) before this task. */
   restarts: z.number().int(),
-  /** When the present state began (Status.Timestamp). */
+  /** When the current state began (Status.Timestamp). */
   since: z.string(),
-  /** When it began to run; null where it did not, or nobody saw it run. */
+  /** Null if the task never ran, or if its start was not observed. */
   startedAt: z.string().nullable(),
   createdAt: z.string(),
 })
@@ -61,6 +61,6 @@ const known: ReadonlySet<TaskState> = new Set([
   'remove',
   'orphaned',
 ])
-/** Its node is down, and this is the last that it told: the container may still run there. */
+/** True if the task's node went down while the task was active, so the container may still be running. */
 export const mayStillRun = ({ phase, state }: Pick<Task, 'phase' | 'state'>): boolean =>
   phase === 'ended' && !known.has(state)

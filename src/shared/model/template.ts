@@ -1,19 +1,18 @@
-// A template of a stack, as the page Templates shows it, and what a user answers to it.
+// Stack templates as shown on the Templates page, and the user's answers.
 import { z } from 'zod'
 import { domainName } from './proxy.ts'
 
-/** One thing that cannot be guessed. */
+/** An input that a template needs from the user. */
 export const templateField = z.object({
-  /** Of the variable or secret that gets the answer. */
+  /** The name of the variable or secret that receives the value. */
   name: z.string(),
   label: z.string(),
   /** May be empty. */
   description: z.string().default(''),
   of: z.enum(['text', 'password', 'port', 'domain', 'choice']).default('text'),
-  /** What the template proposes; of a password none: one is generated. */
+  /** The default value. Passwords have none, because they are generated. */
   value: z.string().default(''),
   choices: z.array(z.object({ value: z.string(), label: z.string() })).default([]),
-  /** False: may stay empty. */
   required: z.boolean().default(true),
 })
 export type TemplateField = z.infer<typeof templateField>
@@ -41,24 +40,24 @@ export const stackFirstVisit = firstVisit.extend({
 export type StackFirstVisit = z.infer<typeof stackFirstVisit>
 
 export const templateEntry = z.object({
-  /** Address of the catalogue; empty: Swarmdeck's own. */
+  /** The catalog's URL. Empty for built-in templates. */
   catalogue: z.string(),
-  /** Within its catalogue. */
+  /** Unique within the catalog. */
   id: z.string(),
   name: z.string(),
   sentence: z.string(),
   category: z.string(),
   version: z.string(),
-  /** What the program needs, as in `1 GiB`; empty: not known, or none. */
+  /** Resource requirements, such as `1 GiB`. Empty if unknown or not applicable. */
   memory: z.string(),
   storage: z.string(),
-  /** Where its page is reached: the port that is proposed without a domain. Null: it has no page, or its files say where. */
+  /** The web UI, with the port to suggest if there is no domain. Null if there is none or the files expose it. */
   site: z.object({ port: z.number().int(), domain: z.enum(['needed', 'optional']) }).nullable(),
-  /** Which nodes can keep its data; null: it has none. */
+  /** The nodes that can hold the stack's data. Null if it has no data. */
   place: z.enum(['any', 'manager']).nullable(),
   fields: z.array(templateField),
   firstVisit,
-  /** What its files hold; null: they are read when it is used. */
+  /** The objects that the template defines. Null if its files are read only when it is used. */
   creates: z
     .object({ services: z.array(z.string()), volumes: z.number().int(), secrets: z.number().int() })
     .nullable(),
@@ -66,21 +65,21 @@ export const templateEntry = z.object({
 export type TemplateEntry = z.infer<typeof templateEntry>
 
 export const templateAnswers = z.object({
-  /** Host name of the node that its data lies on; empty: it has none. */
+  /** The hostname of the node for the stack's data. Empty if it has no data. */
   node: z.string().max(255),
   domain: domainName,
-  /** Published on every node; null: reached by its domain only. */
+  /** Published on every node. Null if the stack is reachable only through its domain. */
   port: z.number().int().min(1).max(65_535).nullable(),
-  /** By the names of the fields. */
+  /** Keyed by field name. */
   values: z.record(z.string(), z.string().max(10_000)),
 })
 export type TemplateAnswers = z.infer<typeof templateAnswers>
 
-/** A catalogue of templates in a Git repository. */
+/** A catalog of templates in a Git repository. */
 export const catalogueSource = z.object({
-  url: z.string().trim().min(1, 'Enter the repository’s address.').max(4096),
+  url: z.string().trim().min(1, 'Enter the repository URL.').max(4096),
   ref: z.string().trim().max(300).default(''),
-  /** A folder or file in it; empty: its root. */
+  /** A folder or file in the repository. Empty for the root. */
   path: z.string().trim().max(4096).default(''),
 })
 export type CatalogueSource = z.infer<typeof catalogueSource>
@@ -90,7 +89,7 @@ export const catalogue = catalogueSource.extend({
   templates: z.number().int(),
   /** Entries that cannot be used, and why. */
   leftOut: z.array(z.object({ id: z.string(), reason: z.string() })),
-  /** Why it could not be read again; null: it could. */
+  /** Why the last refresh failed. Null if it succeeded. */
   error: z.string().nullable(),
 })
 export type Catalogue = z.infer<typeof catalogue>

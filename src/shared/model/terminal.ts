@@ -1,4 +1,4 @@
-// A terminal: a shell in a task's container, or on a node. The program owns it; pages show it.
+// A shell in a task's container or on a node. The backend owns the session, and pages only display it.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 
@@ -11,18 +11,18 @@ export type TerminalSize = z.infer<typeof terminalSize>
 export const terminalTarget = z.discriminatedUnion('kind', [
   /** In the task's container. */
   z.object({ kind: z.literal('task'), id: z.string().min(1) }),
-  /** On the node itself, as the login of its link. */
+  /** On the node itself, as the user of the node's connection. */
   z.object({ kind: z.literal('node'), id: z.string().min(1) }),
 ])
 export type TerminalTarget = z.infer<typeof terminalTarget>
 
 export const terminalState = z.discriminatedUnion('state', [
   z.object({ state: z.literal('starting') }),
-  /** `silentSince`: its node does not answer, but what runs there goes on. */
+  /** `silentSince` is set while the node is not responding. The shell keeps running. */
   z.object({ state: z.literal('running'), silentSince: z.string().optional() }),
-  /** The shell ended by itself; `code` is null where a signal ended it. */
+  /** The shell exited. `code` is null if a signal killed it. */
   z.object({ state: z.literal('ended'), code: z.number().int().nullable() }),
-  /** It never began, or its link broke: `link.lost`. */
+  /** The shell failed to start, or the connection was lost (`link.lost`). */
   z.object({ state: z.literal('failed'), error: appErrorData }),
 ])
 export type TerminalState = z.infer<typeof terminalState>
@@ -36,14 +36,14 @@ export const terminal = z.object({
   nodeId: z.string(),
   /** Host name of the node that it runs on. */
   node: z.string(),
-  /** What was asked for; empty: the best one there. */
+  /** The requested shell. Empty picks the best available one. */
   wantedShell: z.string(),
-  /** Empty: the container's default user. */
+  /** Empty for the container's default user. */
   wantedUser: z.string(),
-  /** As in `/bin/bash`; empty until it is known. */
+  /** For example, `/bin/bash`. Empty until it is known. */
   shell: z.string(),
   user: z.string(),
-  /** Every shell that was found there, the best first. */
+  /** All available shells, best first. */
   shells: z.array(z.string()),
   state: terminalState,
 })

@@ -1,14 +1,14 @@
-// Volumes: each belongs to one node; those of one name are one thing to their services.
+// Each Docker volume is local to one node. Services refer to volumes by name, so they are grouped by name.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { mountedShare } from './share.ts'
 
-/** A container that has the volume, on the volume’s own node. */
+/** A container that mounts the volume. */
 export const volumeUser = z.object({
   container: z.string(),
   /** Without the leading slash. */
   name: z.string(),
-  /** The service whose task it is, or null. */
+  /** Null for a standalone container. */
   service: z.string().nullable(),
   running: z.boolean(),
   /** The path in the container. Only for anonymous volumes. */
@@ -20,12 +20,12 @@ export const nodeVolume = z.object({
   nodeId: z.string(),
   hostname: z.string(),
   driver: z.string(),
-  /** Driver options, passwords left out. */
+  /** Driver options, without passwords. */
   options: z.record(z.string(), z.string()),
   labels: z.record(z.string(), z.string()),
   mountpoint: z.string(),
   createdAt: z.string().nullable(),
-  /** Only where sizes were asked for and the node told it. */
+  /** Null unless sizes were requested and the node reported one. */
   sizeBytes: z.number().nullable(),
   users: z.array(volumeUser),
 })
@@ -38,12 +38,12 @@ export const volumeService = z.object({
   stack: z.string().nullable(),
   target: z.string(),
   readOnly: z.boolean(),
-  /** The options that its tasks create the volume with where it is not there yet; passwords left out. */
+  /** The options that tasks use to create the volume if it is missing, without passwords. */
   options: z.record(z.string(), z.string()),
 })
 export type VolumeService = z.infer<typeof volumeService>
 
-/** A mount that a task of one of its services failed at. */
+/** A task's failure to mount the volume. */
 export const volumeFailure = z.object({
   service: z.string(),
   hostname: z.string().nullable(),
@@ -53,7 +53,6 @@ export const volumeFailure = z.object({
 })
 export type VolumeFailure = z.infer<typeof volumeFailure>
 
-/** The same, with the volume it was about. */
 export const failedMount = volumeFailure.extend({ volume: z.string() })
 export type FailedMount = z.infer<typeof failedMount>
 
@@ -62,13 +61,13 @@ export const volume = z.object({
   name: z.string(),
   anonymous: z.boolean(),
   stack: z.string().nullable(),
-  /** What it is made of, as in `nfs`, `cifs`, `local`, else the driver’s name. */
+  /** `nfs`, `cifs`, `local`, or the name of another driver. */
   kind: z.string(),
   on: z.array(nodeVolume),
   services: z.array(volumeService),
-  /** Keys whose values differ from node to node; `driver` and `password` among them. */
+  /** Option keys whose values differ between nodes. Can include `driver` and `password`. */
   differs: z.array(z.string()),
-  /** Those that a service would create it with otherwise than a node has it. */
+  /** Option keys whose values differ between a service's spec and the existing volume on a node. */
   drifted: z.array(z.string()),
   failures: z.array(volumeFailure),
   /** The size and free space of a mounted share, as of its last check. */
@@ -78,12 +77,11 @@ export const volume = z.object({
 })
 export type Volume = z.infer<typeof volume>
 
-/** How reading one node went. */
 export const nodeReading = z.object({
   nodeId: z.string(),
   hostname: z.string(),
   state: z.enum(['waiting', 'read', 'failed']),
-  /** Why it could not be read; null otherwise. */
+  /** Set if the node could not be read. */
   error: appErrorData.nullable(),
 })
 export type NodeReading = z.infer<typeof nodeReading>
@@ -91,7 +89,7 @@ export type NodeReading = z.infer<typeof nodeReading>
 export const volumesReading = z.object({
   nodes: z.array(nodeReading),
   volumes: z.array(volume),
-  /** Whether sizes were asked for. */
+  /** Whether sizes were requested. */
   sized: z.boolean(),
   ended: z.boolean(),
 })

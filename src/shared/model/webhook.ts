@@ -1,24 +1,24 @@
-// The webhook of a cluster: Git servers call it, so that new commits are found at once.
+// Git servers call a cluster's webhook so that new commits are detected immediately.
 import { z } from 'zod'
 
 export const webhookDelivery = z.object({
   at: z.iso.datetime(),
   server: z.enum(['GitHub', 'GitLab', 'Gitea']),
-  /** As the server names it, as in `push`; empty where the delivery was refused. */
+  /** The Git server's event name, such as `push`. Empty if the delivery was rejected. */
   event: z.string(),
-  /** `accepted`: a repository is looked up. `ignored`: nothing follows its repository. */
+  /** `accepted`: the repository is checked for changes. `ignored`: nothing tracks this repository. */
   state: z.enum(['accepted', 'ignored', 'refused']),
-  /** What came of it, one sentence. */
+  /** The outcome in one sentence. */
   result: z.string(),
 })
 export type WebhookDelivery = z.infer<typeof webhookDelivery>
 
-/** Where Git servers reach the browser host, without a `/` at its end; empty: where the page was opened. */
+/** The browser host's public URL, with no trailing slash. If empty, the current page's address is used. */
 export const publicAddress = z
   .string()
   .trim()
   .max(500)
-  .regex(/^(?:https?:\/\/[^\s/?#@]+(?:\/[^\s?#]*)?)?$/, 'Enter an address, as in https://deploy.example.com.')
+  .regex(/^(?:https?:\/\/[^\s/?#@]+(?:\/[^\s?#]*)?)?$/, 'Enter a URL, such as https://deploy.example.com.')
   .transform((address) => address.replace(/\/+$/, ''))
 
 export const webhook = z.object({
@@ -26,10 +26,10 @@ export const webhook = z.object({
   isServed: z.boolean(),
   /** Whether it has a secret. */
   isOn: z.boolean(),
-  /** Whether the secret lasts beyond this run. */
+  /** Whether the secret survives a restart. */
   isSaved: z.boolean(),
   address: z.string(),
-  /** Follows the address, as in `/hooks/…`. */
+  /** Appended to `address`, such as `/hooks/…`. */
   path: z.string(),
   last: webhookDelivery.nullable(),
 })

@@ -1,7 +1,7 @@
-// Two ends of a wire within one process, for tests. Frames cross asynchronously and in order, as on a real wire.
+// An in-memory transport for tests. Like a real one, it delivers frames asynchronously and in order.
 import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
 
-/** A connected pair: what one end sends, the other receives a microtask later. */
+/** Each end receives the other's frames one microtask later. */
 export function memoryWirePair(): readonly [Wire, Wire] {
   const left = new WireListeners()
   const right = new WireListeners()

@@ -1,4 +1,4 @@
-// Figures for tests of every part: whole and valid, with only what a test is about spelled out.
+// Builders for valid metrics, so that tests specify only the fields that matter.
 import type {
   ClusterFigures,
   MetricsHistory,

@@ -1,4 +1,4 @@
-// Objects of the model for tests of every part: whole and valid, with only what a test is about spelled out.
+// Builders for valid model objects, so that tests specify only the fields that matter.
 import type { Operation } from '../../shared/model/operation.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import type { Network } from '../../shared/model/network.ts'
@@ -117,7 +117,7 @@ export const sampleConnection = (part: Partial<Connection> = {}): Connection => 
   ...part,
 })
 
-/** One that runs; what it does is for the test to say where that matters. */
+/** Defaults to a running service restart. */
 export const sampleOperation = (part: Partial<Operation> = {}): Operation => ({
   id: 'o1',
   connectionId: 'c1',

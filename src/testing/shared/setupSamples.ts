@@ -1,9 +1,9 @@
-// What a check finds, for tests of every part: a sound machine, and a way between two that is open.
+// Builders for setup check results. By default, every check passes.
 import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/machineCheck.ts'
 
 const gib = 2 ** 30
 
-/** A sound machine with Docker and in no swarm. */
+/** A healthy server that has Docker and is not in a swarm. */
 export const sampleFacts = (part: Partial<MachineFacts> = {}): MachineFacts => ({
   hostname: 'fra-1',
   login: 'deploy',
