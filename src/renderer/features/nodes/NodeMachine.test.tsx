@@ -160,8 +160,8 @@ describe('a failed connection', () => {
       { answers: { 'connections.trustHostKey': () => null } },
     )
     await press('Verify host key…')
-    expect(await screen.findByRole('dialog', { name: 'First contact with node4' })).toBeVisible()
-    await userEvent.click(screen.getByLabelText('Paste what it printed'))
+    expect(await screen.findByRole('dialog', { name: 'Verify the host key of node4' })).toBeVisible()
+    await userEvent.click(screen.getByLabelText('Paste the output'))
     await userEvent.paste(hostKey.fingerprint)
     await press('Trust this key')
     await waitFor(() =>
@@ -306,7 +306,7 @@ it('tests all connections at once and reports errors', async () => {
       },
     },
   })
-  await press('Test links')
+  await press('Test connections')
   expect(drawn.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1' }])
   expect(await screen.findByText('This connection was disconnected by hand.')).toBeVisible()
 })

@@ -25,7 +25,7 @@ export function TestLinks({ connectionId }: { readonly connectionId: string }) {
   }
   return (
     <ToolButton
-      label="Test links"
+      label="Test connections"
       reason={wire.state === 'open' ? mayNot : 'The page has lost its connection to Swarmdeck'}
       busy={busy}
       onClick={test}

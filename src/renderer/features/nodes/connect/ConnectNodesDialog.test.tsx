@@ -86,7 +86,7 @@ it('submits host keys and a shared login for the rejected nodes together', async
   await userEvent.paste('ops')
   await userEvent.click(shared.getByLabelText('Password'))
   await userEvent.paste('secret')
-  await userEvent.click(screen.getByLabelText('Paste what they printed, all of it'))
+  await userEvent.click(screen.getByLabelText('Paste the output from all servers'))
   await userEvent.paste(`256 ${keyOf(2).fingerprint} root@node2 (ED25519)`)
   expect(screen.getByRole('button', { name: 'Connect 3 nodes' })).toBeEnabled()
   await connect()
