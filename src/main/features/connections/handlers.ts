@@ -1,4 +1,4 @@
-// Saved connections and their links. Every change of the list is written to the audit log.
+// Manages saved connections. Every change to them is written to the audit log.
 import { maySee } from '../../../shared/access/access.ts'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { ConnectionGlance } from '../../../shared/model/cluster.ts'

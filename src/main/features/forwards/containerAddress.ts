@@ -1,5 +1,5 @@
-// Where a container is reached from its own node. Overlay addresses are of no use there; Docker gives each container that has
-// one a second address on the bridge docker_gwbridge.
+// Finds the address at which a node can reach one of its containers. Overlay addresses are not reachable from
+// the host, but Docker gives containers on an overlay a second address on docker_gwbridge.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { askJson } from '../../core/docker/ask.ts'
@@ -29,7 +29,7 @@ const inspect = async (engine: Engine, id: string, signal: AbortSignal) =>
     'this container',
   )
 
-/** TCP ports that its image or service names. */
+/** TCP ports exposed by the container's image or service. */
 export async function exposedPorts(engine: Engine, id: string, signal: AbortSignal): Promise<number[]> {
   const { Config: config } = await inspect(engine, id, signal)
   return Object.keys(config?.ExposedPorts ?? {})
@@ -37,7 +37,7 @@ export async function exposedPorts(engine: Engine, id: string, signal: AbortSign
     .sort((one, other) => one - other)
 }
 
-/** An IPv4 address. @throws AppError engine.invalid where its node has no way to it */
+/** Returns an IPv4 address. @throws AppError `engine.invalid` if the node cannot reach the container */
 export async function containerAddress(engine: Engine, id: string, signal: AbortSignal): Promise<string> {
   const found = await inspect(engine, id, signal)
   if (found.HostConfig?.NetworkMode === 'host') return '127.0.0.1'

@@ -1,10 +1,10 @@
-// Ports of tasks, through the whole program, against the demo's engine.
+// Tests port forwarding through the whole app, against the demo engine.
 import { once } from 'node:events'
 import net from 'node:net'
 import { expect, test } from 'vitest'
 import { testApp } from '../../../testing/appFixture.ts'
 
-test('a port opens on this machine, is listed and written down, and closes with its connection', async () => {
+test('a forwarded port is listed and audited, and closes when the connection becomes read-only', async () => {
   const app = await testApp()
   const { context, handlers } = app
   const { connections, services, forwards, actions } = handlers

@@ -1,4 +1,4 @@
-// Ports of containers on this machine: each connection to 127.0.0.1 goes over the link to the container's node.
+// Forwards ports on 127.0.0.1 to containers, through the connection to each container's node.
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import net from 'node:net'
@@ -30,7 +30,6 @@ interface One {
   readonly noteEnd: (error: AppError | null) => void
 }
 
-/** For one connection to its container, milliseconds. */
 const connectMs = 15_000
 
 export class Forwards {
@@ -39,7 +38,7 @@ export class Forwards {
 
   constructor(parts: ForwardsParts) {
     this.#parts = parts
-    const whyNot = 'what is sent to a port could change anything'
+    const whyNot = 'traffic to a forwarded port could change data'
     this.#open = new OpenThings(parts, whyNot, (id) => this.close(id))
   }
 
@@ -57,7 +56,7 @@ export class Forwards {
     return exposedPorts(await host.engine(signal), task.containerId ?? '', signal)
   }
 
-  /** Tries the way once, so that what cannot work is told at once. */
+  /** Makes a test connection first, so that errors are reported immediately. */
   async open(
     connectionId: string,
     taskId: string,
@@ -119,7 +118,7 @@ export class Forwards {
     const host = await this.#parts.nodeLinks.host(connectionId, task.nodeId ?? '', signal)
     if (host.connect === undefined)
       throw new AppError('host.noShell', `Ports cannot be forwarded over ${host.address}.`, {
-        hint: 'Reach this node over SSH.',
+        hint: 'Connect to this node over SSH.',
       })
     const address = await containerAddress(await host.engine(signal), task.containerId ?? '', signal)
     return host.connect(address, port, signal)
@@ -140,7 +139,7 @@ export class Forwards {
   }
 }
 
-/** On this machine alone. */
+/** Listens on the loopback interface only. */
 async function listen(server: net.Server, port: number): Promise<number> {
   server.listen(port, '127.0.0.1')
   await once(server, 'listening')
@@ -148,7 +147,7 @@ async function listen(server: net.Server, port: number): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : 0
 }
 
-/** At the same number where that is free, else at any. */
+/** Falls back to a random port if the given one is privileged or in use. */
 export const listenNear = (server: net.Server, port: number): Promise<number> =>
   port < 1024 ? listen(server, 0) : listen(server, port).catch(() => listen(server, 0))
 
@@ -160,8 +159,8 @@ async function listenAt(server: net.Server, port: number): Promise<number> {
     throw new AppError(
       'input.invalid',
       isBarred
-        ? `Port ${port} needs administrator rights on this machine. Choose one from 1024 on.`
-        : `Another program uses port ${port} on this machine. Choose another one.`,
+        ? `Port ${port} needs administrator rights on this computer. Choose 1024 or higher.`
+        : `Another program uses port ${port} on this computer. Choose another one.`,
       { field: 'localPort', cause },
     )
   }

@@ -1,4 +1,3 @@
-// Ports of containers on this machine.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Forwards } from './forwards.ts'
 

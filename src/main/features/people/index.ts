@@ -13,11 +13,11 @@ export { bearerToken, freshToken, sameToken, tokenForm } from './token.ts'
 
 interface Found {
   readonly connectionId?: string
-  /** Whose tokens may use it, where that depends on the thing. */
+  /** The minimum role, if it depends on the resource. */
   readonly role?: Role
   readonly parts: Parts
 }
-/** Where things are that calls name by their own id, and what they are about. */
+/** Finds the cluster and objects of a resource that a call identifies only by id. */
 export type Things = Readonly<Record<Thing, (id: string) => Found | null | undefined>>
 
 interface TokenRules {
@@ -39,7 +39,7 @@ export function createPeopleFeature(
 ) {
   const find: Find = (thing, ids) => {
     const found = ids.flatMap((id) => things[thing](String(id)) ?? [])
-    // The handler says that there is no such thing.
+    // Let the handler report that it does not exist.
     if (found.length === 0) return { clusters: 'none' }
     const roles = found.flatMap(({ role }) => role ?? [])
     return {
@@ -48,7 +48,7 @@ export function createPeopleFeature(
     }
   }
   const sources: Sources = { clusters, volumes, thing: (kind, id) => things[kind](id) }
-  /** By token: all its pages and requests share one. */
+  /** Keyed by token id, so that all sessions of a token share one scope. */
   const limits = new Map<string, OwnStacks>()
   const people = new People(
     store.database,
@@ -85,7 +85,7 @@ export function createPeopleFeature(
     const entry = { connectionId: null, connectionName: '', who, via, what, target, text }
     store.audit.add({ ...entry, command: null, outcome: 'done', detail: '' })
   }
-  /** The id of a connection that is named by id or name. */
+  /** Accepts a connection's id or name. */
   const idOf = (reference: string): string => {
     const saved = clusters.all()
     const found = saved.find(({ id }) => id === reference) ?? saved.find(({ name }) => name === reference)
@@ -97,7 +97,7 @@ export function createPeopleFeature(
   const handlers: Handlers['people'] = {
     list: async (_, { caller }) => all(caller),
     add: async (draft, { caller }) => {
-      // The activity would show both as one.
+      // The audit log could not tell the two apart.
       if (draft.name.toLowerCase() === deps.user.toLowerCase())
         throw new AppError('object.name', `${deps.user} is the account that runs Swarmdeck.`, {
           field: 'name',
@@ -105,7 +105,7 @@ export function createPeopleFeature(
       if (draft.expiresAt !== null && Date.parse(draft.expiresAt) <= Date.now())
         throw new AppError('input.invalid', 'The expiry date is in the past.', { field: 'expiresAt' })
       if (draft.role === 'admin' && draft.stacks !== null)
-        throw new AppError('input.invalid', 'An admin has all stacks.', {
+        throw new AppError('input.invalid', 'An admin cannot be limited to specific stacks.', {
           field: 'stacks',
           hint: 'Choose the role operator or viewer.',
         })
@@ -117,7 +117,7 @@ export function createPeopleFeature(
         `got a token as ${draft.role}${draft.stacks === null ? '' : ` of ${draft.stacks.join(', ')}`}`,
       )
       const person = all(caller).find((each) => each.id === id)
-      if (person === undefined) throw new AppError('store.failed', 'The token was not kept.')
+      if (person === undefined) throw new AppError('store.failed', 'The token could not be saved.')
       return { person, token }
     },
     revoke: async ({ person: reference }, { caller }) => {
@@ -125,8 +125,8 @@ export function createPeopleFeature(
       const found = known.find(({ name }) => name === reference) ?? known.find(({ id }) => id === reference)
       if (found === undefined) throw new AppError('engine.notFound', `There is no token for ${reference}.`)
       if (found.isStart)
-        throw new AppError('input.invalid', 'The token of the start cannot be revoked here.', {
-          hint: 'Start Swarmdeck with another one.',
+        throw new AppError('input.invalid', 'The startup token cannot be revoked here.', {
+          hint: 'Restart Swarmdeck with a different token.',
         })
       if (found.isYou)
         throw new AppError('input.invalid', 'This is your own token.', {
@@ -134,7 +134,7 @@ export function createPeopleFeature(
         })
       people.remove(found.id)
       limits.delete(found.id)
-      record(caller, 'person.revoke', found.name, 'lost their token')
+      record(caller, 'person.revoke', found.name, 'had their token revoked')
       rules.disableOrphaned(caller)
       return { disabledRules: found.rules }
     },

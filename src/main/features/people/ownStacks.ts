@@ -1,4 +1,4 @@
-// Which services, tasks, secrets, configs, networks and volumes belong to the stacks of a token.
+// Decides which services, tasks, secrets, configs, networks and volumes a stack-scoped token can access.
 import type { Thing } from '../../../shared/access/access.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
@@ -23,9 +23,9 @@ import { rawTask } from '../tasks/index.ts'
 
 export interface Sources {
   readonly clusters: Pick<Clusters, 'engine' | 'get' | 'picture'>
-  /** On all nodes that answer. */
+  /** Lists the volumes of all reachable nodes. */
   readonly volumes: (connectionId: string, signal: AbortSignal) => Promise<readonly Volume[]>
-  /** Where a thing is, and what it is about; nothing where it is not there. */
+  /** Returns a resource's cluster and related objects, or nothing if it does not exist. */
   readonly thing: (
     kind: Thing,
     id: string,
@@ -50,14 +50,14 @@ const isObject = (kind: Part['kind']): kind is ObjectKind => objectKinds.include
 
 export function ownStacks(stacks: readonly string[], { clusters, volumes, thing }: Sources): OwnStacks {
   const own = { names: new Set(stacks) }
-  /** What the token has changed, so that it sees how that went: a secret need not have the name of its stack. */
+  /** Objects that this token changed. It must see the result even if their names lack the stack prefix. */
   const changed = new Set<string>()
 
   function hasOne(connectionId: string | null, { kind, id }: Part): boolean {
     if (kind === 'stack') return own.names.has(id)
     if (!isObject(kind)) {
       const found = thing(kind, id)
-      // The handler says that there is no such thing.
+      // Let the handler report that it does not exist.
       return !found || has(found.connectionId ?? connectionId, found.parts)
     }
     const state = connectionId === null ? null : clusters.picture(connectionId)
@@ -69,9 +69,9 @@ export function ownStacks(stacks: readonly string[], { clusters, volumes, thing 
       kind === 'network' ? [...state.networks.values()].find(({ name }) => name === id) : undefined
     if (network !== undefined) return isIn(own, network)
     if (changed.has(`${connectionId} ${kind} ${id}`)) return true
-    // `shop_eu_web` may be of a stack `shop_eu` that is gone, or too new for the picture.
+    // `shop_eu_web` may belong to a stack `shop_eu` that was removed or is not in the cluster state yet.
     if (kind === 'service' || kind === 'network') return own.names.has(/^(.*)_/.exec(id)?.[1] ?? '')
-    // Names such as `shop_db_password` are common: the longest stack that fits has it.
+    // Names such as `shop_db_password` are common, so the longest matching stack name wins.
     for (let end = id.lastIndexOf('_'); end > 0; end = id.lastIndexOf('_', end - 1)) {
       const stack = id.slice(0, end)
       if (own.names.has(stack) || present.has(stack)) return own.names.has(stack)
@@ -81,7 +81,7 @@ export function ownStacks(stacks: readonly string[], { clusters, volumes, thing 
   const has: OwnStacks['has'] = (connectionId, wanted) =>
     wanted?.every((part) => hasOne(connectionId, part)) ?? false
 
-  /** As the engine has it now, and by the same rules as the handlers: the picture may be seconds old. */
+  /** Queries Docker, because the cluster state can be seconds old. Resolves names the same way as the handlers. */
   async function ask(
     connectionId: string,
     kind: ObjectKind,
@@ -128,8 +128,8 @@ export function ownStacks(stacks: readonly string[], { clusters, volumes, thing 
   const check: OwnStacks['check'] = async (connectionId, wanted, to, signal) => {
     for (const { kind, id } of new Map(wanted.map((part) => [`${part.kind} ${part.id}`, part])).values()) {
       if (kind === 'stack' && !own.names.has(id))
-        throw new AppError('access.denied', `Your token is not for the stack ${id}.`, {
-          hint: `It is for ${stacks.join(', ')}. An admin can make another one.`,
+        throw new AppError('access.denied', `Your token does not have access to the stack ${id}.`, {
+          hint: `It is limited to ${stacks.join(', ')}. An admin can create another token.`,
         })
       const missing = new AppError('engine.notFound', `There is no ${kind} ${id} in your stacks.`)
       if (!isObject(kind)) {
@@ -137,20 +137,16 @@ export function ownStacks(stacks: readonly string[], { clusters, volumes, thing 
         throw missing
       }
       if (connectionId === null) throw missing
-      // What is not there and what is of others get the same answer.
+      // Missing objects and objects of other stacks get the same error.
       const found = await ask(connectionId, kind, id, signal).catch((error: unknown) => {
         if (error instanceof AppError && error.code === 'engine.notFound') return null
         throw error
       })
       if (found === null || !mayUse(own, found.owners, 'see')) throw missing
       if (!mayUse(own, found.owners, to))
-        throw new AppError(
-          'access.denied',
-          `The ${kind} ${found.name} is shared with others than your stacks.`,
-          {
-            hint: 'Ask someone whose token is for all stacks to change it.',
-          },
-        )
+        throw new AppError('access.denied', `The ${kind} ${found.name} is shared outside your stacks.`, {
+          hint: 'Ask someone with access to all stacks to change it.',
+        })
       if (to === 'change')
         changed.add(`${connectionId} ${kind} ${found.name}`).add(`${connectionId} ${kind} ${id}`)
     }

@@ -1,5 +1,5 @@
-// Named tokens of the browser host, kept as hashes. Whoever is inside with one (a page, a request) is a visit, which ends as soon
-// as the token is revoked or expires, also where another program on the same data folder has revoked it.
+// Named access tokens for the browser host, stored as hashes. Each open page or request is a session. It ends
+// when its token expires or is revoked, even by another process that shares the data folder.
 import { createHash, randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
@@ -53,11 +53,10 @@ const row = z
 type Kept = z.infer<typeof row>
 
 const columns = 'id, name, role, clusters, stacks, created_at, expires_at, last_used_at, last_used_from'
-/** How often open visits are looked at, and how exact the last use is kept. Milliseconds. */
 const lookMs = 2_000
 const usedMs = 60_000
 
-/** A token has 256 random bits: its plain hash cannot be guessed back. */
+/** A plain hash is enough, because a token has 256 random bits. */
 const hashOf = (token: string): string => createHash('sha256').update(token).digest('hex')
 const isOver = ({ expiresAt }: Kept): boolean => expiresAt !== null && Date.parse(expiresAt) <= Date.now()
 
@@ -85,7 +84,7 @@ const readRows = (database: DatabaseSync, where: string, ...values: string[]): K
       .map((each) => row.parse(each)),
   )
 
-/** What a token needs of the rest of the program. */
+/** Supplies the access checks that depend on other features. */
 type Reach = (token: Pick<Kept, 'id' | 'stacks'>) => Pick<Access, 'stacks' | 'find'>
 
 export class People {
@@ -105,7 +104,7 @@ export class People {
     })
   }
 
-  /** By name. */
+  /** Sorted by name. */
   list(): Omit<Person, 'isYou' | 'isStart' | 'rules'>[] {
     return this.#rows('TRUE ORDER BY name COLLATE NOCASE')
   }
@@ -116,7 +115,7 @@ export class People {
     readonly token: string
   } {
     if (this.#rows('name = ? COLLATE NOCASE', name).length > 0)
-      throw new AppError('object.name', `There is a token for ${name} already.`, { field: 'name' })
+      throw new AppError('object.name', `A token for ${name} already exists.`, { field: 'name' })
     const [id, token] = [randomUUID(), freshToken()]
     inStore('save a token', () =>
       this.#database
@@ -143,8 +142,9 @@ export class People {
   }
 
   /**
-   * Lets somebody in; null where no token is this one, or it has expired.
-   * @param from as in `Firefox from 10.20.0.40` @param end cuts off what is open
+   * Starts a session. Returns null if the token is unknown or has expired.
+   * @param from for example `Firefox from 10.20.0.40`
+   * @param end called to close the session if the token becomes invalid
    */
   enter(token: string, from: string, end: () => void): Visit | null {
     const [kept] = this.#rows('hash = ?', hashOf(token))
@@ -165,7 +165,7 @@ export class People {
     this.#stopJob()
   }
 
-  /** Ends visits whose token no longer lets in. */
+  /** Ends the sessions of expired and revoked tokens. */
   #look(): void {
     if (this.#inside.size === 0) return
     const kept = new Map(this.#rows('TRUE').map((each) => [each.id, each]))
@@ -183,7 +183,7 @@ export class People {
   #note({ id, lastUsedAt, lastUsedFrom }: Kept, from: string): void {
     const isFresh = lastUsedAt !== null && Date.now() - Date.parse(lastUsedAt) < usedMs
     if (isFresh && lastUsedFrom === from) return
-    inStore('note the use of a token', () =>
+    inStore('record the use of a token', () =>
       this.#database
         .prepare('UPDATE people SET last_used_at = ?, last_used_from = ? WHERE id = ?')
         .run(new Date().toISOString(), from, id),

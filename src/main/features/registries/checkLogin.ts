@@ -1,5 +1,5 @@
-// Tries a registry login through an engine: the cluster pulls, so what counts is whether it gets in, with its proxies, its
-// CAs and its insecure-registries, also where this machine cannot reach the registry at all.
+// Checks registry credentials through Docker. The cluster pulls the images, so its proxies, CAs and
+// insecure-registries are what matter. This computer may not be able to reach the registry at all.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -11,8 +11,8 @@ const answer = z.looseObject({ Status: z.string().nullish(), IdentityToken: z.st
 const refused = z.looseObject({ statusCode: z.number() })
 
 /**
- * POST /auth. @returns the token that stands for the password from then on, where the registry gives one.
- * Errors: `registry.refused`, `registry.unreachable`, those of the link. None repeats the password.
+ * Returns the identity token that replaces the password, if the registry issues one.
+ * Errors: `registry.refused`, `registry.unreachable` and connection errors. None contains the password.
  */
 export async function checkLogin(
   engine: Engine,
@@ -38,24 +38,20 @@ export async function checkLogin(
       status.statusCode === 403 ||
       /unauthorized|denied|incorrect/i.test(words)
     ) {
-      throw new AppError('registry.refused', `${server} refuses this login: ${words}`)
+      throw new AppError('registry.refused', `${server} rejected these credentials: ${words}`)
     }
     if (/server gave HTTP response/i.test(words)) {
-      throw new AppError(
-        'registry.unreachable',
-        `${server} speaks HTTP, and the engine insists on HTTPS: ${words}`,
-        {
-          hint: 'Give the registry a certificate, or name it in insecure-registries of every engine’s daemon.json.',
-        },
-      )
+      throw new AppError('registry.unreachable', `${server} uses HTTP, but Docker requires HTTPS: ${words}`, {
+        hint: 'Give the registry a certificate, or add it to insecure-registries in daemon.json on every node.',
+      })
     }
-    throw new AppError('registry.unreachable', `The engine cannot log in to ${server}: ${words}`, {
-      hint: 'Check the registry’s address, and that the machine of this connection reaches it.',
+    throw new AppError('registry.unreachable', `Docker cannot log in to ${server}: ${words}`, {
+      hint: 'Check the registry’s address, and that the connected node can reach it.',
     })
   }
 }
 
-/** What an engine says may repeat what it was given. */
+/** Docker's error messages can echo the credentials. */
 function withoutLogin(words: string, login: Login): string {
   const secrets = [login.password, login.identitytoken, login.registrytoken].flatMap((each) => each || [])
   return secrets.reduce((text, secret) => text.replaceAll(secret, '…'), words).trim()

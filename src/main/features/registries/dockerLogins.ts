@@ -1,5 +1,5 @@
-// The logins of the docker CLI on this machine: DOCKER_AUTH_CONFIG, ~/.docker/config.json and the credential helpers it names,
-// as the CLI reads them.
+// Reads the Docker CLI's registry credentials on this computer the same way as the CLI: from
+// DOCKER_AUTH_CONFIG, ~/.docker/config.json and credential helpers.
 import { join } from 'node:path'
 import { z } from 'zod'
 import { registryNamed } from '../../../shared/model/registry.ts'
@@ -24,38 +24,38 @@ type ConfigFile = z.infer<typeof configFile>
 
 const dockerHub = 'https://index.docker.io/v1/'
 
-/** A login of the docker CLI on this machine, without its secret. */
+/** Describes stored credentials without their secret. */
 export interface DockerLogin {
-  /** Empty where a helper for all registries could not say which it knows. */
+  /** Empty if the default helper failed to list its registries. */
   readonly server: string
   readonly username: string
   readonly source: 'dockerConfig' | 'helper'
   /** The helper's name, the path of config.json, or the environment variable. */
   readonly from: string
-  /** Why the helper could not tell, as a clause; null where it did. */
+  /** Why the helper failed, as a clause. Null if it did not fail. */
   readonly trouble: string | null
 }
 
 export interface FoundLogin {
   readonly login: Login | null
-  /** Why a helper could not tell, as a clause. */
+  /** Why the helper failed, as a clause. Null if it did not fail. */
   readonly trouble: string | null
 }
 
-/** What the docker CLI on this machine has, read afresh each time. No login is ever logged. */
+/** Nothing is cached, and credentials are never logged. */
 export interface DockerLogins {
-  /** @param server as images name it: `docker.io`, `registry.example.com:5000` */
+  /** @param server as written in image names, such as `docker.io` or `registry.example.com:5000` */
   of(server: string): Promise<FoundLogin>
-  /** By server. */
+  /** Sorted by server. */
   list(): Promise<readonly DockerLogin[]>
 }
 
-/** `docker.io` is logged in to by the address of its old index. */
+/** Docker Hub authenticates under its legacy index address. */
 export const addressToLogIn = (server: string): string => (server === 'docker.io' ? dockerHub : server)
 
 export function dockerLogins(deps: HelperDeps): DockerLogins {
   const path = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'config.json')
-  // It holds the text of a config.json, of which the CLI reads only `auths`, before those of the file.
+  // Contains a config.json. The CLI reads only its `auths`, which take precedence over the file's.
   const variable = 'DOCKER_AUTH_CONFIG'
   const given = parseConfig(deps.env[variable] ?? '')
   return {
@@ -96,7 +96,7 @@ async function allOfHelper(helper: string, deps: HelperDeps): Promise<DockerLogi
   if (trouble !== null) return [{ server: '', username: '', ...made }]
   return (
     Object.entries(value ?? {})
-      // Docker Desktop keeps its own tokens beside the login.
+      // Docker Desktop stores its own tokens next to the credentials.
       .filter(([key]) => key !== '' && !/\/(?:access|refresh)-token\/?$/.test(key))
       .map(([key, username]) => ({
         server: registryNamed(key),
@@ -130,14 +130,14 @@ async function fromHelper(helper: string, server: string, deps: HelperDeps): Pro
   }
 }
 
-/** Null without a file. */
+/** Returns null if the file is missing or invalid. */
 const readConfig = async (path: string): Promise<ConfigFile | null> =>
   parseConfig((await readTextFile(path)) ?? '')
 
-/** Null for what docker itself would not take. */
+/** Returns null for a config that Docker would reject. */
 const parseConfig = (json: string): ConfigFile | null => configFile.safeParse(jsonOf(json)).data ?? null
 
-/** The entry under the address that docker itself writes, else under any other name of the same registry. */
+/** Prefers the key that Docker itself writes, then any other name for the same registry. */
 function entryOf<T>(entries: Readonly<Record<string, T>> | null | undefined, server: string) {
   const all = Object.entries(entries ?? {})
   return (
@@ -161,39 +161,37 @@ function fromFile({ auths }: ConfigFile, server: string): Login | null {
   return Object.keys(login).length === 0 ? null : { ...login, serveraddress: addressToLogIn(server) }
 }
 
-// Docker's credential helpers on this machine: programs named docker-credential-NAME that know logins. One that hangs, is not
-// there or breaks is told with the reason, apart from one that simply knows no login.
+// Credential helpers are programs named docker-credential-NAME. A helper that hangs, fails or is missing is
+// reported with the reason. Having no credentials for a server is not a failure.
 
 interface HelperDeps extends Pick<AppDeps, 'homeDir' | 'env'> {
-  /** A helper has this long; milliseconds, 10 s where left out. */
+  /** Defaults to 10 s. */
   readonly patienceMs?: number
 }
 
-/** `value` is null where it knows none; `trouble` then says, as a clause, why it could not tell. */
+/** `value` is null if nothing was found. If the helper failed, `trouble` gives the reason as a clause. */
 interface HelperAnswer<T> {
   readonly value: T | null
   readonly trouble: string | null
 }
 
 interface HelperLogin {
-  /** `<token>` where the secret is an identity token. */
+  /** `<token>` if the secret is an identity token. */
   readonly username: string
   readonly secret: string
 }
 
 const loginAnswer = z.looseObject({ Username: z.string(), Secret: z.string() })
-/** The servers that a helper knows, each with the user's name. */
+/** Usernames by server. */
 const listAnswer = z.record(z.string(), z.string())
 
-/** What `docker-credential-NAME get` knows of a server. */
 async function askHelper(name: string, server: string, deps: HelperDeps): Promise<HelperAnswer<HelperLogin>> {
   const { value, trouble } = await runHelper(name, 'get', server, deps, loginAnswer)
-  // Some answer with nothing in it instead of saying that they know none.
+  // Some helpers return an empty secret instead of a not-found error.
   if (value === null || value.Secret === '') return { value: null, trouble }
   return { value: { username: value.Username, secret: value.Secret }, trouble: null }
 }
 
-/** What `docker-credential-NAME list` knows: user names by server. */
 const listHelper = (
   name: string,
   deps: HelperDeps,
@@ -206,8 +204,8 @@ async function runHelper<T>(
   deps: HelperDeps,
   schema: z.ZodType<T>,
 ): Promise<HelperAnswer<T>> {
-  // The name becomes part of a program's: only what docker's own helpers are called.
-  if (!/^[A-Za-z0-9._-]+$/.test(name)) return { value: null, trouble: 'its name cannot be a helper’s' }
+  // The name becomes part of a program name, so allow only safe characters.
+  if (!/^[A-Za-z0-9._-]+$/.test(name)) return { value: null, trouble: 'the helper name is invalid' }
   const program = `docker-credential-${name}`
   const patienceMs = deps.patienceMs ?? 10_000
   let result: ProcessResult
@@ -215,17 +213,17 @@ async function runHelper<T>(
     result = await runProcess([program, verb], { env: deps.env, input, timeoutMs: patienceMs })
   } catch (error) {
     const trouble = isProgramMissing(error)
-      ? `there is no ${program} on this machine`
+      ? `${program} is not installed on this computer`
       : `${program} cannot be started`
     return { value: null, trouble }
   }
   if (result.stopped)
-    return { value: null, trouble: `${program} does not answer within ${patienceMs / 1000} s` }
+    return { value: null, trouble: `${program} did not respond within ${patienceMs / 1000} s` }
   if (result.code === 0) {
     const parsed = schema.safeParse(jsonOf(result.stdout))
     return parsed.success
       ? { value: parsed.data, trouble: null }
-      : { value: null, trouble: `${program} answers what is not understood` }
+      : { value: null, trouble: `${program} returned an invalid response` }
   }
   const [message = ''] = `${result.stdout}\n${result.stderr}`.trim().split(/\r?\n/, 1)
   const knowsNone = /credentials not found|not found in native keychain|no credentials/i.test(message)

@@ -1,12 +1,12 @@
-// The registry login that a service goes on with where an update brings none. The engine keeps it whatever the new image is, and
-// would send it to any registry: so it stays only for its own.
+// Decides which stored credentials a service keeps if an update supplies none. Docker would send them to the
+// new image's registry, whichever it is, so they are kept only if the registry is the same.
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 
-/** Whose login is kept, as `registryAuthFrom` takes it; null where neither is for that registry. */
+/** The value for `registryAuthFrom`. Null if neither spec uses the new image's registry. */
 export type OwnLogin = 'spec' | 'previous-spec' | null
 
-/** @param image the new one @param now the service's @param before the one before its last update, empty where there is none */
+/** @param previousImage empty if the service was never updated */
 export function ownLogin(image: string, now: string, before: string): OwnLogin {
   const { registry } = parseImage(image)
   if (parseImage(now).registry === registry) return 'spec'
@@ -16,10 +16,10 @@ export function ownLogin(image: string, now: string, before: string): OwnLogin {
 export const ownLoginOf = ({ Spec: spec, PreviousSpec: previous }: RawService, image: string): OwnLogin =>
   ownLogin(image, imageOf(spec), previous ? imageOf(previous) : '')
 
-/** `{}`, as docker service update --with-registry-auth sends it where nobody is logged in. */
+/** Base64 for `{}`, which `docker service update --with-registry-auth` sends if the user is not logged in. */
 const noLogin = 'e30='
 
-/** What an update says of the login. @param given X-Registry-Auth; undefined: the service's own */
+/** @param registryAuth the X-Registry-Auth header, or undefined to keep the service's credentials */
 export function loginSent(
   given: string | undefined,
   own: OwnLogin,

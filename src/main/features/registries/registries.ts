@@ -1,4 +1,4 @@
-// The registry logins of this program, and beside them those of the docker CLI on this machine.
+// Manages the registry credentials saved in Swarmdeck, and lists those of the local Docker CLI.
 import { AppError } from '../../../shared/errors.ts'
 import { registrySecret, type RegistryLogin, type RegistrySecret } from '../../../shared/model/registry.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -10,13 +10,13 @@ import type { KeptRegistry, RegistryTable } from './registryTable.ts'
 
 export interface Registries {
   list(): Promise<RegistryLogin[]>
-  /** The login that is kept here; null where there is none, or it can no longer be opened. */
+  /** Returns null if no credentials are saved or they can no longer be decrypted. */
   saved(server: string): Login | null
-  /** Errors: `registry.*`, those of the link; nothing is kept then. */
+  /** Saves nothing on failure. Errors: `registry.*` and connection errors. */
   logIn(engine: Engine, given: GivenLogin, signal: AbortSignal): Promise<RegistryLogin>
-  /** Keeps a login that another Swarmdeck has checked. @returns false where one is kept already: that one stays */
+  /** Saves credentials that another Swarmdeck has verified. Returns false instead of overwriting existing ones. */
   adopt(server: string, username: string, secret: RegistrySecret): Promise<boolean>
-  /** Errors: `engine.notFound` where there is no login, `registry.helperFailed`, `registry.*`. */
+  /** Errors: `engine.notFound` if there are no credentials, `registry.helperFailed`, `registry.*`. */
   test(engine: Engine, server: string, signal: AbortSignal): Promise<{ detail: string }>
   /** Errors: `engine.notFound`. */
   logOut(server: string): void
@@ -94,7 +94,10 @@ export function registries(parts: {
     test: async (engine, server, signal) => {
       const { login, trouble } = await known(server)
       if (trouble !== null)
-        throw new AppError('registry.helperFailed', `There is no login for ${server}: ${trouble}.`)
+        throw new AppError(
+          'registry.helperFailed',
+          `Could not get the credentials for ${server}: ${trouble}.`,
+        )
       if (login === null) throw noLogin(server)
       const { detail } = await checkLogin(engine, server, login, signal)
       return { detail }
@@ -108,6 +111,6 @@ export function registries(parts: {
 }
 
 const noLogin = (server: string): AppError =>
-  new AppError('engine.notFound', `There is no login for ${server} here.`, {
+  new AppError('engine.notFound', `There are no credentials for ${server}.`, {
     hint: 'Log in to it first.',
   })

@@ -17,14 +17,14 @@ async function login(image: string): Promise<unknown> {
   const env = { PATH: `${home}:${process.env['PATH'] ?? ''}` }
   const encoded = await registryLogins({ homeDir: home, env, log: () => {} })(image)
   if (encoded === null) return null
-  // Go's decoder takes the URL alphabet with its padding and nothing else.
+  // Go's decoder accepts only the URL-safe alphabet with padding.
   expect(encoded).toMatch(/^[\w-]*={0,2}$/)
   expect(encoded.length % 4).toBe(0)
   return JSON.parse(Buffer.from(encoded, 'base64url').toString())
 }
 const auth = Buffer.from('ana:se:cret').toString('base64')
 
-test('finds the login of the image’s registry, however its key is written', async () => {
+test('finds the credentials for an image’s registry under any form of its key', async () => {
   write({
     auths: {
       'registry.lab:5000': { auth },
@@ -42,7 +42,7 @@ test('finds the login of the image’s registry, however its key is written', as
   expect(await login('ghcr.io/a/b')).toBeNull()
 })
 
-test.skipIf(process.platform === 'win32')('asks the credential helper that docker would ask', async () => {
+test.skipIf(process.platform === 'win32')('uses the same credential helper as Docker', async () => {
   const helper = join(home, 'docker-credential-box')
   writeFileSync(
     helper,
@@ -55,13 +55,13 @@ test.skipIf(process.platform === 'win32')('asks the credential helper that docke
   expect(await login('registry.lab:5000/web')).toMatchObject({ username: 'ana' })
 })
 
-test('no file, or one that is no JSON, is no login', async () => {
+test('finds no credentials if the file is missing or is not JSON', async () => {
   expect(await login('nginx')).toBeNull()
   writeFileSync(join(home, '.docker', 'config.json'), '{')
   expect(await login('nginx')).toBeNull()
 })
 
-test('the login that is kept here comes before docker’s own, which serves where there is none', async () => {
+test('prefers saved credentials and falls back to the Docker CLI’s', async () => {
   write({ auths: { 'registry.lab:5000': { auth }, 'ghcr.io': { auth } } })
   const saved = (server: string) =>
     server === 'ghcr.io' || server === 'docker.io'
@@ -75,7 +75,7 @@ test('the login that is kept here comes before docker’s own, which serves wher
   )
 })
 
-test('lists docker’s logins by the server that images name, without what they hold', async () => {
+test('lists the Docker CLI’s credentials by registry, without secrets', async () => {
   write({ auths: { 'https://index.docker.io/v1/': { auth }, 'registry.lab:5000': { auth }, 'empty.io': {} } })
   const list = await dockerLogins({ homeDir: home, env: {} }).list()
   expect(list.map(({ server, username, source }) => [server, username, source])).toEqual([
@@ -86,7 +86,7 @@ test('lists docker’s logins by the server that images name, without what they 
 })
 
 test.each(['https://index.docker.io/v1/', 'index.docker.io', 'docker.io', 'https://registry-1.docker.io'])(
-  'a login under %s is the one of Docker Hub',
+  'treats %s as Docker Hub',
   async (key) => {
     write({ auths: { 'quay.io': { auth: 'eDp5' }, [key]: { auth } } })
     const found = { username: 'ana', password: 'se:cret', serveraddress: 'https://index.docker.io/v1/' }
@@ -104,7 +104,7 @@ const helped = (patienceMs = 5000) =>
   dockerLogins({ homeDir: home, env: { PATH: `${home}:/usr/bin:/bin` }, patienceMs })
 
 test.skipIf(process.platform === 'win32')(
-  'a helper that hangs, breaks or is not there is told with its reason; one that knows none is not',
+  'reports a helper that hangs, fails or is missing, but not one without credentials',
   async () => {
     helper('slow', 'sleep 60')
     helper('broken', 'echo "exit status 2: gpg: decryption failed: No secret key"; exit 1')
@@ -114,16 +114,16 @@ test.skipIf(process.platform === 'win32')(
     const list = await helped(1500).list()
     expect(Date.now() - began).toBeLessThan(20_000)
     expect(list.map(({ server, trouble }) => [server, trouble])).toEqual([
-      ['a.io', 'docker-credential-slow does not answer within 1.5 s'],
+      ['a.io', 'docker-credential-slow did not respond within 1.5 s'],
       ['b.io', 'docker-credential-broken failed: exit status 2: gpg: decryption failed: No secret key'],
-      ['c.io', 'there is no docker-credential-missing on this machine'],
+      ['c.io', 'docker-credential-missing is not installed on this computer'],
     ])
     expect(await helped().of('d.io')).toEqual({ login: null, trouble: null })
   },
 )
 
 test.skipIf(process.platform === 'win32')(
-  'a helper for all registries lists its logins, not what Docker Desktop keeps beside them',
+  'lists the default helper’s credentials, except Docker Desktop’s own tokens',
   async () => {
     const known = {
       'https://index.docker.io/v1/access-token': 'x',
@@ -144,7 +144,7 @@ test.skipIf(process.platform === 'win32')(
 )
 
 test.skipIf(process.platform === 'win32')(
-  'a helper that could not tell is not asked again for each service of a deploy',
+  'does not retry a failed helper for each service of a deploy',
   async () => {
     helper('count', `echo asked >> ${home}/asked; exit 3`)
     write({ credsStore: 'count' })
@@ -160,7 +160,7 @@ test.skipIf(process.platform === 'win32')(
   },
 )
 
-test('the logins of DOCKER_AUTH_CONFIG come before those of the file', async () => {
+test('DOCKER_AUTH_CONFIG takes precedence over the config file', async () => {
   write({ auths: { 'ghcr.io': { auth }, 'registry.lab:5000': { auth } } })
   const other = Buffer.from('ci:token').toString('base64')
   const env = { DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { 'ghcr.io': { auth: other } } }) }

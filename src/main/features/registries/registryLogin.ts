@@ -1,4 +1,4 @@
-// The login for an image's registry, as engines take it: the one kept here, else the docker CLI's of this machine.
+// Finds the credentials for an image's registry and encodes them for Docker.
 import { z } from 'zod'
 import { registryNamed } from '../../../shared/model/registry.ts'
 import type { AppDeps } from '../../core/deps.ts'
@@ -7,10 +7,10 @@ import { dockerLogins, type DockerLogins } from './dockerLogins.ts'
 import type { Login, RegistryLogins } from '../../core/images/credentials.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 
-/** A helper that could not tell is left alone for so long: a deploy asks for each of its services; milliseconds. */
+/** A failed helper is skipped for this long, because a deploy looks up credentials for every service. */
 const restMs = 60_000
 
-/** @param saved the login that is kept here for a server; it comes before docker's own */
+/** @param saved returns Swarmdeck's credentials, which take precedence over the Docker CLI's */
 export function registryLogins(
   deps: Pick<AppDeps, 'homeDir' | 'env' | 'log'>,
   saved: (server: string) => Login | null = () => null,
@@ -25,13 +25,13 @@ export function registryLogins(
     const { login, trouble } = await docker.of(server)
     if (trouble !== null) {
       resting.set(server, Date.now() + restMs)
-      deps.log('warn', 'Docker’s login of this machine could not be had', { server, because: trouble })
+      deps.log('warn', 'Could not read the Docker CLI’s registry credentials', { server, because: trouble })
     }
     return login === null ? null : encodedLogin(login)
   }
 }
 
-/** As X-Registry-Auth takes it: the URL alphabet, but with its padding, without which engines read nothing. */
+/** X-Registry-Auth needs URL-safe base64 with padding. Docker cannot decode it without the padding. */
 export const encodedLogin = (login: Login): string =>
   Buffer.from(JSON.stringify(login)).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
 
@@ -42,6 +42,6 @@ const encoded = z.object({
   registrytoken: z.string().optional(),
   serveraddress: z.string(),
 })
-/** The login in the value of X-Registry-Auth; null where there is none. */
+/** Returns null if the header is missing or contains no credentials. */
 export const decodedLogin = (value: string | null): Login | null =>
   value === null ? null : (encoded.safeParse(jsonOf(Buffer.from(value, 'base64').toString())).data ?? null)

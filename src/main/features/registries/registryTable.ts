@@ -1,4 +1,4 @@
-// The registries that are logged in to from here: address and user. Their passwords are among the sealed secrets.
+// Stores the address and username of each registry. Passwords are in the encrypted secret store.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { inStore } from '../../core/store/database.ts'
@@ -12,14 +12,14 @@ export interface KeptRegistry {
 }
 
 export interface RegistryTable {
-  /** By server. */
+  /** Sorted by server. */
   all(): readonly KeptRegistry[]
   get(server: string): KeptRegistry | null
   put(registry: KeptRegistry): void
   remove(server: string): void
 }
 
-/** Errors of all: `store.failed`. */
+/** All methods can throw `store.failed`. */
 export function registryTable(database: DatabaseSync): RegistryTable {
   const read = (given: unknown): KeptRegistry => {
     const { server, username, added_at: addedAt } = row.parse(given)

@@ -1,4 +1,3 @@
-// The program itself.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import type { Lease } from '../../core/store/lease.ts'
@@ -10,7 +9,7 @@ export function appHandlers(
   background: Pick<Lease, 'held' | 'holder'> | null,
   alwaysOn: () => { readonly name: string; readonly here: boolean; readonly reachable?: boolean } | null,
 ): Handlers['app'] {
-  /** Whose password it is, as the user knows it. */
+  /** Returns a display name for the owner of a secret. */
   function nameOf(owner: string): string {
     const [kind = '', id = ''] = owner.split(':')
     const connection = connections.list().find((each) => each.id === (kind === 'node' ? id : owner))

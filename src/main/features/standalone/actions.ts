@@ -1,4 +1,4 @@
-// Brings projects up and down on engines that are in no swarm.
+// Runs `compose up` and `compose down` on Docker hosts that are not in a swarm.
 import { defineAction } from '../../core/actions/define.ts'
 import { projectDown, projectUp } from './projectActions.ts'
 import { projectPreview } from './projectPreview.ts'

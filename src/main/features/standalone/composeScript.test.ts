@@ -1,4 +1,4 @@
-// What an update of a project leaves on its machine, and what Compose is told: the scripts really run, in a folder of their own.
+// Runs the real unpack and Compose scripts in a temporary folder.
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -19,7 +19,7 @@ const link = (path: string, target: string): TarEntry => ({
 })
 const folder = (path: string): TarEntry => ({ path, mode: 0o755, content: { kind: 'folder' } })
 
-describe('a project that is sent', () => {
+describe('uploading a project', () => {
   let shell: readonly string[] = []
   let home = ''
   let gone: string[] = []
@@ -31,7 +31,7 @@ describe('a project that is sent', () => {
   })
   afterEach(() => rmSync(home, { recursive: true, force: true }))
 
-  /** @returns what stays */
+  /** @returns the paths that were kept */
   const send = async (
     files: Readonly<Record<string, string>>,
     more: readonly TarEntry[] = [],
@@ -58,7 +58,7 @@ describe('a project that is sent', () => {
   const there = (script: string): string =>
     execFileSync('sh', ['-c', script], { cwd: at, encoding: 'utf8' }).trim()
 
-  it('arrives whole, for its owner only, and readable in there', async () => {
+  it('unpacks all files with readable modes into a private folder', async () => {
     const odd = { 'a name  with spaces ': '1', '-rf': '2', 'conf/back\\new': '3', 'grüße/ö': '4' }
     expect(await send(odd)).toEqual([])
     expect(there('stat -c %a . conf conf/*; cat ./a* ./-rf conf/* gr*/*')).toBe('700\n755\n644\n1234')
@@ -68,7 +68,7 @@ describe('a project that is sent', () => {
     )
   })
 
-  it('takes new content, and keeps what was changed there, sent again or not', async () => {
+  it('updates files but keeps those changed on the host, even if they are sent again', async () => {
     await send({ 'conf/a': '1', 'data/app.sqlite': 'empty', 'data/seed': 'x', 'old/a': 'x', '.env': 'A=1' })
     there(
       'echo rows > data/app.sqlite; echo mine > data/seed; echo B=2 | tee .env > compose.yaml; echo w > written',
@@ -82,17 +82,17 @@ describe('a project that is sent', () => {
     expect(there('cat data/*; ls conf')).toBe('rows\nmine')
   })
 
-  it('keeps what it still needs although it is not sent again, and names what goes', async () => {
+  it('keeps needed files that were not sent again, and lists removed files', async () => {
     const stays = (...paths: string[]): TarEntry =>
       memoryFile(staysFile, Buffer.from(paths.join('\n') + '\n'))
     await send({ '.env': 'PASSWORD=x', 'redis.conf': '1', 'conf/a': '1', confidential: '1', 'old/b': '1' })
     expect(await send({}, [stays('./.env', './redis.conf', './conf')])).toEqual([])
     expect(gone).toEqual(['confidential', 'old/b'])
     expect(there('cat .env redis.conf conf/a')).toBe('PASSWORD=x11')
-    // A Compose file alone.
+    // Send only the Compose file.
     await send({}, [stays('.')])
     expect([gone, there('find . -type f | wc -l')]).toEqual([[], '5'])
-    // They count as sent still: once nothing needs them, they go, and new ones take their place.
+    // Kept files are still tracked, so they can later be removed or replaced.
     await send({ 'redis.conf': '2' }, [stays('./.env')])
     expect([gone, there('cat .env redis.conf')]).toEqual([['conf/a'], 'PASSWORD=x2'])
   })
@@ -110,7 +110,7 @@ describe('a project that is sent', () => {
     const mounts = (...paths: string[]): TarEntry =>
       memoryFile(mountsFile, Buffer.from(paths.map((path) => `./${path}\n`).join('')))
 
-    it('sends no file of another database, and names it once', async () => {
+    it('keeps a changed database folder intact and reports it once', async () => {
       const db = [mounts('my data', 'my data/sub')]
       await send({ 'my data/CURRENT': '1', 'my data/3.log': 'a', 'my data/sub/x': '1', conf: '1' }, db)
       there('cd my*; echo 2 > CURRENT; echo b > 5.log')
@@ -118,14 +118,14 @@ describe('a project that is sent', () => {
       expect(await send(next, db)).toEqual(['my data'])
       const all = 'cat conf my*/CURRENT my*/sub/x; ls my*'
       expect(there(all)).toBe('22\n13.log\n5.log\nCURRENT\nsub')
-      // Neither does one go when nothing is sent of it, or when no service mounts it any more.
+      // The folder also survives if none of its files are sent, or if it is no longer mounted.
       expect(await send({ conf: '2' }, db)).toEqual([])
       expect(await send({ conf: '2' })).toEqual([])
       expect(await send({ conf: '2' })).toEqual([])
       expect(there(all)).toBe('22\n13.log\n5.log\nCURRENT\nsub')
     })
 
-    it('that was there before anything was sent, or is a link now, neither', async () => {
+    it('keeps a folder that existed before the first upload or has become a symlink', async () => {
       mkdirSync(at, { recursive: true })
       there('mkdir db; echo 1 > db/CURRENT; echo b > db/3.log')
       const sent = { 'db/CURRENT': '1\n', 'db/7.log': 'c', 'far/a': '1', 'far/b': '1' }
@@ -135,16 +135,16 @@ describe('a project that is sent', () => {
       expect(there('ls db; cat far/*')).toBe('3.log\nCURRENT\n11')
     })
 
-    it('takes another link where a link is mounted', async () => {
+    it('updates a mounted symlink', async () => {
       const files = { '1/a': '1', '2/a': '2' }
       await send(files, [mounts('now'), link('now', '1')])
       expect(await send(files, [mounts('now'), link('now', '2')])).toEqual([])
       expect(there('cat now/a')).toBe('2')
     })
 
-    it('updates it while all in it is as it was sent, and again once that is so', async () => {
+    it('updates the folder only while it has no changes on the host', async () => {
       await send({ 'html/a': '1', 'html/b': '1', 'html/sub/c': '1' }, [mounts('html')])
-      // As the engine does for a mount below it.
+      // Docker creates such a folder for a nested mount.
       there('mkdir html/cache')
       expect(await send({ 'html/a': '2', 'html/sub/c': '1' }, [mounts('html')])).toEqual([])
       expect(there('cat html/a; ls html')).toBe('2a\ncache\nsub')
@@ -153,14 +153,14 @@ describe('a project that is sent', () => {
       there('rm html/written')
       expect(await send({ 'html/a': '4' }, [mounts('html')])).toEqual([])
       expect(there('cat html/a; ls html')).toBe('4a\ncache\nsub')
-      // .dockerignore may name it since: a service needs it still.
+      // The folder may have been added to .dockerignore, but a service still needs it.
       expect(await send({}, [mounts('html')])).toEqual([])
       expect(there('cat html/a')).toBe('4')
       await send({})
       expect(there('find html -type f')).toBe('')
     })
 
-    it('goes on after it was killed in the middle', async () => {
+    it('recovers after being killed midway', async () => {
       await send({ 'html/a': '1', 'html/b': '1', 'html/c': '1' }, [mounts('html')])
       const killed = (script: string): string =>
         script.replace(/^ *mv -f "\$new".*/m, (move) => `${move}; [ "$f" != ./html/b ] || kill -9 $$`)
@@ -170,8 +170,8 @@ describe('a project that is sent', () => {
       expect(there('cat html/*; ls html')).toBe('222a\nb\nd')
     })
 
-    // Nothing is closed to root.
-    it.skipIf(process.getuid?.() === 0)('leaves it where a part of it is closed', async () => {
+    // Permissions do not apply to root.
+    it.skipIf(process.getuid?.() === 0)('skips the folder if part of it is not writable', async () => {
       await send({ 'html/a': '1', 'html/sub/b': '1' }, [mounts('html')])
       there('chmod 500 html/sub')
       const kept = await send({ 'html/a': '2', 'html/sub/b': '2' }, [mounts('html')])
@@ -180,7 +180,7 @@ describe('a project that is sent', () => {
       expect(there('cat html/a html/sub/b')).toBe('11')
     })
 
-    it('that holds the Compose file is updated file by file', async () => {
+    it('updates file by file if the folder contains the Compose file', async () => {
       await send({ 'src/a': '1' }, [mounts('.')])
       there('echo w > src/written')
       expect(await send({ 'src/a': '2' }, [mounts('.')])).toEqual([])
@@ -188,14 +188,14 @@ describe('a project that is sent', () => {
     })
   })
 
-  it('keeps what containers wrote before anything was sent', async () => {
+  it('keeps files that containers wrote before the first upload', async () => {
     mkdirSync(at, { recursive: true })
     there('mkdir data empty.txt; echo rows > data/db; echo x > same; echo old > compose.yaml')
     expect(await send({ 'data/db': '', 'data/new': 'n', same: 'x\n', 'empty.txt': 'e' })).toEqual(['data/db'])
     expect(there('cat data/* same empty.txt compose.yaml')).toBe('rows\nnx\neservices: {}')
   })
 
-  it('does not replace what is the same, as it may be open, but for its permissions', async () => {
+  it('updates only the permissions of identical files, because they may be open', async () => {
     const script = memoryFile('run.sh', Buffer.from('#!/bin/sh'), 0o755)
     await send({ data: '1', 'run.sh': '#!/bin/sh', key: 'k' }, [folder('conf')])
     const before = there('chmod 600 key; chmod 700 conf; stat -c %i data run.sh key')
@@ -204,7 +204,7 @@ describe('a project that is sent', () => {
     expect(there('stat -c %a run.sh key conf')).toBe('755\n600\n700')
   })
 
-  it('has links, which are no way out of the folder', async () => {
+  it('never writes outside the folder through a symlink', async () => {
     const outside = join(home, 'outside')
     mkdirSync(outside)
     await send({ a: '1' }, [
@@ -221,7 +221,7 @@ describe('a project that is sent', () => {
     )
   })
 
-  it('may have a file where a folder was, and the other way round, unless something was written there', async () => {
+  it('replaces a folder with a file and vice versa, unless it was changed on the host', async () => {
     await send({ 'a/x': '1', b: '1', 'c/x': '1', d: '1' })
     there('echo w > c/written; echo w > d')
     expect(await send({ a: '2', 'b/x': '2', c: '2', 'd/x': '2' })).toEqual(['c', 'd'])
@@ -230,7 +230,7 @@ describe('a project that is sent', () => {
     await expect(send({})).rejects.toThrow('./compose.yaml cannot be sent')
   })
 
-  it('is right after an update that was killed in the middle', async () => {
+  it('produces the right files after an interrupted update', async () => {
     await send({ a: '1', b: '1', c: '1', z: '1' })
     const killed = (script: string): string =>
       script.replace(/^ *mv -f "\$new".*/m, (move) => `${move}; [ "$f" != ./b ] || kill -9 $$`)
@@ -241,7 +241,7 @@ describe('a project that is sent', () => {
     expect(there('cat a b z; ls')).toBe('33mine\na\nb\ncompose.yaml\nz')
   })
 
-  it.skipIf(!existsSync(busybox))('is judged alike by the tools of BusyBox', async () => {
+  it.skipIf(!existsSync(busybox))('behaves the same with BusyBox', async () => {
     shell = [busybox, 'sh']
     const html = memoryFile(mountsFile, Buffer.from('./html\n'))
     const before = { 'a  b/-rf': '1', db: '1', 'html/a': '1', 'old/a': '1', key: 'k', 'run.sh': '#!/bin/sh' }
@@ -254,16 +254,16 @@ describe('a project that is sent', () => {
     expect(there('cat a*/-rf db-wal html/* now; stat -c %a run.sh key')).toBe('2rows\n1w\nk755\n600')
   })
 
-  it('leaves all as it was where it did not arrive whole', async () => {
+  it('changes nothing if the upload is incomplete', async () => {
     await send({ a: '1' })
     await expect(send({ a: '2' }, [], (script) => script.replace(/-eq \d+/, '-eq 1'))).rejects.toThrow(
-      'whole',
+      'incomplete',
     )
     expect(there('cat a; ls -A')).toBe('1.swarmdeck.files\na\ncompose.yaml')
   })
 })
 
-describe('Compose, run by its script', () => {
+describe('Compose scripts', () => {
   let home = ''
   beforeEach(() => {
     home = mkdtempSync(join(tmpdir(), 'compose-'))
@@ -293,7 +293,7 @@ describe('Compose, run by its script', () => {
     return ran(upScript(await compose(), 'shop', await projectOf(source, undefined, signal), false))
   }
 
-  it('builds anew what has its source there, and leaves the rest to be pulled', async () => {
+  it('passes --build only if a build source is available', async () => {
     const plain = 'compose -p shop -f c.yml up -d --remove-orphans'
     const anew = 'compose -p shop -f c.yml up -d --build --remove-orphans'
     expect(await up('{ image: nginx }')).toContain(plain)
@@ -313,12 +313,12 @@ describe('Compose, run by its script', () => {
   })
 })
 
-it('what stays and what went is named, unless it is much', () => {
+it('lists kept and removed files, truncating long lists', () => {
   expect(changesInWords([], [])).toBe('')
   expect(changesInWords(['data/a'], ['b', 'c'])).toBe(
-    '; data/a stays as it was changed there; b and c were removed there',
+    '; data/a was kept because it was changed on the host; b and c were removed from the host',
   )
   expect(changesInWords(['a', 'b', 'c', 'd', 'e'], [])).toBe(
-    '; a, b, c and 2 more stay as they were changed there',
+    '; a, b, c and 2 more were kept because they were changed on the host',
   )
 })

@@ -1,19 +1,20 @@
-// The scripts that unpack a project on its machine and run Compose there. Nothing secret is in a command line: files come as
-// a tar by stdin, variables in the script itself, which comes by stdin too.
+// Scripts that unpack a project on the host and run Compose. No secret appears on a command line: files arrive
+// as a tar on stdin, and variables are part of the script, which is also sent on stdin.
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { isFirstCompose, type FoundCompose } from './findCompose.ts'
 import { lentLines } from './lentLogins.ts'
 import { mountsFile, staysFile, type Project } from './project.ts'
 
-/** Private, and the project's own: relative mounts of its containers keep pointing there. */
+/** Sets `$d` to the project's private folder. It must be stable, because relative mounts point into it. */
 export const folderLine = (project: string): string =>
   `d="\${XDG_DATA_HOME:-$HOME/.local/share}/swarmdeck/projects/"${shellQuote(project)}`
 
 /**
- * Unpacks a tar from stdin. Files that came before and do not any more go, unless the project still needs them; what was changed
- * or written there stays, but for the Compose files and `.env` that are sent; a folder that services write to stays whole. Prints
- * what stays although it was sent (`keptIn`), what went (`goneIn`), and the folder in its last line.
+ * Unpacks a tar from stdin. Previously sent files that are missing from it are removed, unless the project still
+ * needs them. Files changed or created on the host are kept, except for the Compose files and `.env`. A folder
+ * that services write to is kept or updated as a whole. Prints the kept paths, the removed paths and, on the
+ * last line, the project folder.
  */
 export const unpackScript = (project: string, bytes: number, compose: readonly string[]): string =>
   [
@@ -21,15 +22,15 @@ export const unpackScript = (project: string, bytes: number, compose: readonly s
     'umask 077',
     folderLine(project),
     'mkdir -p "$d"; chmod 700 "$d"; cd "$d"',
-    // Without them every file would look as if it was changed there.
+    // Without these commands, every file would appear to have been changed on the host.
     'for c in awk cksum stat xargs; do command -v $c >/dev/null || { echo "there is no $c command" >&2; exit 1; }; done',
-    // Nobody else gets into the folder; containers that are no root must read what is mounted from it.
+    // The folder itself is private, but non-root containers must be able to read the files mounted from it.
     'umask 022',
     "trap 'rm -rf .swarmdeck.in' EXIT; trap 'exit 1' HUP INT TERM",
     'rm -rf .swarmdeck.in; mkdir -p .swarmdeck.in/files',
-    // A link that breaks looks like the end of the input: only a whole archive is unpacked.
+    // A dropped connection looks like the end of the input, so check the size before unpacking.
     'cat > .swarmdeck.in/tar',
-    `[ "$(wc -c < .swarmdeck.in/tar)" -eq ${bytes} ] || { echo "the files did not arrive whole" >&2; exit 1; }`,
+    `[ "$(wc -c < .swarmdeck.in/tar)" -eq ${bytes} ] || { echo "the upload is incomplete" >&2; exit 1; }`,
     '(cd .swarmdeck.in/files; tar -xpf ../tar',
     `[ ! -f ${mountsFile} ] || mv ${mountsFile} ../mounts`,
     `[ ! -f ${staysFile} ] || mv ${staysFile} ../stays; rm -rf ../tar .swarmdeck.*)`,
@@ -49,15 +50,15 @@ const marked = (stdout: string, mark: string): string[] =>
     .filter((line) => line.startsWith(`${mark}./`))
     .map((line) => line.slice(mark.length + 2))
 
-/** The paths that `unpackScript` left as they were. */
+/** Paths that `unpackScript` did not overwrite or remove. */
 export const keptIn = (stdout: string): string[] => marked(stdout, keptMark)
-/** Those of files that it removed, as they are not sent any more. */
+/** Paths that `unpackScript` removed because they are no longer sent. */
 export const goneIn = (stdout: string): string[] => marked(stdout, goneMark)
 
-/** More of them are named in the log only. */
+/** Longer lists appear in full only in the log. */
 export const mostNamed = 3
 
-/** As in `a, b and c`, or `a, b, c and 2 more`; empty where there are none. */
+/** For example `a, b and c` or `a, b, c and 2 more`. */
 export function filesInWords(paths: readonly string[]): string {
   const more = paths.length - mostNamed
   const names = [...paths.slice(0, mostNamed), ...(more > 0 ? [`${more} more`] : [])]
@@ -65,18 +66,20 @@ export function filesInWords(paths: readonly string[]): string {
   return names.length === 0 ? last : `${names.join(', ')} and ${last}`
 }
 
-/** As the end of a sentence; empty where nothing was kept or went. */
+/** Returns clauses to append to a sentence. Empty if nothing was kept or removed. */
 export function changesInWords(kept: readonly string[], gone: readonly string[]): string {
-  const stays = kept.length === 1 ? 'stays as it was' : 'stay as they were'
+  const stays = kept.length === 1 ? 'was kept because it was' : 'were kept because they were'
   return [
-    kept.length === 0 ? '' : `; ${filesInWords(kept)} ${stays} changed there`,
-    gone.length === 0 ? '' : `; ${filesInWords(gone)} ${gone.length === 1 ? 'was' : 'were'} removed there`,
+    kept.length === 0 ? '' : `; ${filesInWords(kept)} ${stays} changed on the host`,
+    gone.length === 0
+      ? ''
+      : `; ${filesInWords(gone)} ${gone.length === 1 ? 'was' : 'were'} removed from the host`,
   ].join('')
 }
 
 const dir = (found: FoundCompose, project: string): string[] => [found.preface, folderLine(project)]
 
-/** @param lends whether logins are lent to it: its input is then the configuration that holds them */
+/** @param withCredentials the script then expects a Docker config with registry credentials on stdin */
 export function upScript(found: FoundCompose, name: string, project: Project, lends: boolean): string {
   const variables = {
     ...project.env,
@@ -88,7 +91,7 @@ export function upScript(found: FoundCompose, name: string, project: Project, le
     'cd "$d" || exit 1',
     ...Object.entries(variables).map(([key, value]) => `${key}=${shellQuote(value)}; export ${key}`),
     `printf '%s\\n' ${project.compose.map(shellQuote).join(' ')} > .swarmdeck.compose`,
-    // Compose takes an image that is there for new, whatever its source is now. Without a Dockerfile it can only be pulled.
+    // Without --build, Compose reuses an image even if its source changed. Without a Dockerfile, it must pull.
     'set --',
     ...project.dockerfiles.map((path) => `[ ! -e ${shellQuote(`./${path}`)} ] || set -- --build`),
     `${lends ? '' : 'exec '}${found.command} -p ${shellQuote(name)} ${project.compose.map((path) => `-f ${shellQuote(path)}`).join(' ')} up -d "$@" --remove-orphans 2>&1`,
@@ -96,8 +99,8 @@ export function upScript(found: FoundCompose, name: string, project: Project, le
 }
 
 /**
- * By the files of the last up from here where they are there, else by the labels alone, which Compose v2 does itself; v1 needs
- * the files that the project was started from.
+ * Uses the files from Swarmdeck's last `up` if they exist. Otherwise Compose v2 works from the container labels,
+ * while v1 needs the files that the project was started from.
  */
 export function downScript(
   found: FoundCompose,
@@ -108,14 +111,14 @@ export function downScript(
   const given = isFirstCompose(found) ? files.map((path) => ` -f ${shellQuote(path)}`).join('') : ''
   return [
     ...dir(found, name),
-    // Compose v2 leaves containers of profiles that are off; v1 takes all.
+    // Compose v2 skips containers of inactive profiles, while v1 removes all of them.
     "COMPOSE_PROFILES='*'; export COMPOSE_PROFILES",
     'set --',
     'if [ -f "$d/.swarmdeck.compose" ]; then',
     '  cd "$d"',
     '  while IFS= read -r f; do set -- "$@" -f "$f"; done < .swarmdeck.compose',
     'fi',
-    // Variables of the up are not kept: a file that cannot be read without them is left out.
+    // Variables from the `up` are not saved, so skip the files if they are invalid without them.
     `if [ $# -gt 0 ] && ${found.command} -p ${shellQuote(name)} "$@" config -q >/dev/null 2>&1; then`,
     `  exec ${found.command} -p ${shellQuote(name)} "$@" ${words}`,
     'fi',
@@ -124,23 +127,25 @@ export function downScript(
   ].join('\n')
 }
 
-// The part of unpacking a project that decides, on its machine, which files are replaced, removed, or left as they were
-// changed there. For dash and busybox alike; no process for a file that is as it was sent.
+// Decides on the host which files to replace, remove or keep. Works with dash and BusyBox, and starts no process
+// for an unchanged file.
 
 /**
- * Moves .swarmdeck.in/files over what is there; the arguments are replaced whatever they hold. `.swarmdeck.in/mounts` names what
- * services may write to, `stays` what is not sent again and still needed; `gone` then has what went. `.swarmdeck.files` has what was sent last, as `cksum` prints it, permissions, and those mounts.
- * Files are renamed, never written to: killed in the middle, each is whole.
+ * Moves .swarmdeck.in/files into the project folder. Paths given as arguments are always replaced.
+ *
+ * In .swarmdeck.in, `mounts` lists the paths that services can write to, and `stays` lists paths that are still
+ * needed but were not sent. Removed paths are written to `gone`. `.swarmdeck.files` records the checksums,
+ * permissions and mounts of the last upload. Files are renamed into place, so a kill never leaves a partial file.
  */
 const mergeScript = `
 work=.swarmdeck.in
-# The command with the paths in stdin.
+# Runs a command with the paths from stdin as arguments.
 with_paths() { tr '\\n' '\\0' | xargs -0 -r "$@"; }
 arrived() { (cd $work/files; find . ! -name . "$@"); }
 is_folder() { [ -d "$1" ] && [ ! -L "$1" ]; }
 is_there() { [ -e "$1" ] || [ -L "$1" ]; }
 
-# What is at the paths in stdin; a link's checksum is that of where it leads.
+# Prints checksums and modes for the paths from stdin. A symlink is hashed by its target path.
 marks() {
   with_paths sh -c '
     find "$@" -prune -type f -exec cksum {} +
@@ -149,7 +154,8 @@ marks() {
     for f; do [ ! -L "$f" ] || printf "%s %s\\n" "$( (echo link; readlink "$f") | cksum)" "$f"; done
   ' sh 2>/dev/null || true
 }
-# Of the paths in stdin: same (as is sent now), old (as was sent before), own (of this machine); and permissions to change.
+# Classifies the paths from stdin: same (matches this upload), old (matches the last one) or own (changed
+# on the host). Also lists the permissions to change.
 judge() {
   marks > $work/there
   awk '
@@ -160,11 +166,11 @@ judge() {
     /^folder/ && path in folder { is[path] = "folder" }
     !isMode && $0 in old { is[path] = "old" }
     !isMode && $0 in sent { is[path] = "same" }
-    # Its checksum came before.
+    # The checksum line for this path has already been read.
     isMode && is[path] ~ /same|folder/ && path in mode && mode[path] != $2 { print "mode " mode[path] " " path }
     END { for (path in is) print is[path] " " path }
   ' .swarmdeck.files $work/sent $work/there > $work/guessed
-  # What was written to a SQLite database may be in a file beside it only, while the database is as it was sent.
+  # A SQLite database can look unchanged while its new data is only in the journal file.
   while IFS= read -r line; do
     path=\${line#old }
     [ "$path" = "$line" ] || for journal in "$path-wal" "$path-journal"; do
@@ -174,21 +180,21 @@ judge() {
   done < $work/guessed > $work/judged
 }
 judged() { sed -n "s/^$1 //p" $work/judged; }
-# Leaves a path as it is, unless that is in the way of a file that must be replaced.
+# Keeps a path, but fails if it blocks a file that must be replaced.
 stays() {
   kept=$1; shift
   for must; do
-    case $must in "$kept" | "$kept"/*) echo "$must cannot be sent: what is at $kept there is in its way" >&2; exit 1 ;; esac
+    case $must in "$kept" | "$kept"/*) echo "$must cannot be sent: it conflicts with $kept on the host" >&2; exit 1 ;; esac
   done
   printf '%s\\n' "$kept" >> $work/kept
 }
-# Whether anything in a folder that services write to is the machine's own.
+# Succeeds if anything in a writable mount was changed on the host.
 is_own() {
-  # One that cannot be updated whole counts as a name that was never sent.
+  # Report an inaccessible folder as an unknown name, because it cannot be fully updated.
   find "$1" ! -type d -print -o -exec sh -c '
     for d; do [ -r "$d" ] && [ -w "$d" ] && [ -x "$d" ] || printf "%s/\\n" "$d"; done
   ' sh {} + > $work/inside 2>/dev/null || true
-  # Names tell mostly, without a checksum of all that a database holds. A mount of which nothing is sent now is not emptied.
+  # Compare names first, to avoid hashing a whole database. Never empty a mount just because nothing was sent.
   folder=$1 awk '
     FILENAME == ARGV[3] { if (!($0 in known)) own = 1; next }
     { path = substr($0, index($0, " ./") + 1); known[path] }
@@ -205,17 +211,17 @@ touch .swarmdeck.files $work/kept $work/gone $work/mounts $work/stays $work/whol
 arrived | (cd $work/files; marks) > $work/sent
 sed 's/^/mount /' $work/mounts >> $work/sent
 
-# A folder that services write to is updated whole or not at all: a file of another database would ruin the one in it.
+# Update a writable mount completely or not at all, because mixing files of two databases would corrupt it.
 sed -n 's/^mount //p' .swarmdeck.files $work/sent | LC_ALL=C sort -u | while IFS= read -r f; do
-  # Where the Compose files are is code, which must be updated beside what is written there.
+  # A folder with the Compose files contains code, so it is updated even if services write to it.
   for must; do case $must in "$f"/*) continue 2 ;; esac; done
   if [ -d "$f" ] && is_own "$f"; then printf '%s\\n' "$f" >> $work/whole; fi
 done
-# What is in those counts as sent as it did before.
+# Skipped folders keep their records from the last upload.
 awk -v work=$work '
   FILENAME == ARGV[1] { whole[++count] = $0; next }
   { path = substr($0, index($0, " ./") + 1); isNew = FILENAME == ARGV[3]; its = "" }
-  # The outermost is the first.
+  # The list is sorted, so the outermost folder comes first.
   { for (i = count; i > 0; i--) if (index(path "/", whole[i] "/") == 1) its = whole[i] }
   isNew && its != "" && !/^mount/ { print path > (work "/not"); if (/^[0-9]/) print its > (work "/kept"); next }
   (isNew || its != "") && !($0 in done) { done[$0]; print }
@@ -223,7 +229,7 @@ awk -v work=$work '
 mv $work/now $work/sent
 (cd $work/files; with_paths rm -rf < ../not)
 
-# So does what is still needed and not sent again.
+# Paths that are still needed but were not sent also keep their records.
 awk '
   { path = substr($0, index($0, " ./") + 1) }
   FILENAME == ARGV[1] { stays[$0]; next }
@@ -233,7 +239,7 @@ awk '
 ' $work/stays $work/sent .swarmdeck.files > $work/now
 mv $work/now $work/sent
 
-# What is no longer sent goes.
+# Remove files that are no longer sent.
 awk '
   !/^[0-9]/ { next }
   { path = substr($0, index($0, " ./") + 1) }
@@ -246,26 +252,26 @@ judged old | while IFS= read -r f; do
   if is_there "$f"; then stays "$f" "$@"; else printf '%s\\n' "$f" >> $work/gone; fi
 done
 
-# The engine makes an empty folder where a file that is mounted is missing.
+# Docker creates an empty folder if a mounted file is missing.
 arrived ! -type d | while IFS= read -r f; do
   ! is_folder "$f" || [ -n "$(find "$f" ! -type d 2>/dev/null | head -n 1)" ] || find "$f" -depth -exec rmdir {} \\; 2>/dev/null || true
 done
 
-# What is the machine's own stays; what is the same already is not replaced either, as containers may have it open.
+# Keep files changed on the host. Keep identical files too, because containers may have them open.
 printf '%s\\n' "$@" > $work/always
 arrived | grep -vxF -f $work/always | judge
 judged own | while IFS= read -r f; do stays "$f" "$@"; done
-# A database that stays would be damaged by another one's journal.
+# A journal from another database would corrupt a database that is kept.
 { judged same; judged own | sed 'p; s/$/-wal/p; s/-wal$/-shm/p; s/-shm$/-journal/'; } | (cd $work/files; with_paths rm -rf)
 judged mode | while IFS= read -r f; do chmod "\${f%% *}" "\${f#* }" 2>/dev/null || true; done
 
-# Until all is moved, both the files of before and those of now count as sent.
+# Until everything is moved, record both the old and the new files as sent.
 cat .swarmdeck.files $work/sent > $work/both
 mv $work/both .swarmdeck.files
 arrived > $work/paths
 while IFS= read -r f; do
   new=$work/files/$f
-  # It went along with its folder, or stayed with it.
+  # It was already moved or skipped along with its folder.
   is_there "$new" || continue
   if is_folder "$f" && is_folder "$new" && [ -x "$f" ]; then continue; fi
   if is_folder "$f" || { is_folder "$new" && is_there "$f"; } || [ ! -w "\${f%/*}" ]; then
@@ -273,10 +279,10 @@ while IFS= read -r f; do
     stays "$f" "$@"
     continue
   fi
-  # Else it would be moved to where the link leads.
+  # Otherwise mv would follow the symlink.
   [ ! -L "$f" ] || rm -f "$f"
   mv -f "$new" "$f"
-  # Containers may read only what is labelled as the folder that they mount.
+  # With SELinux, containers can read only files that have the label of the mounted folder.
   [ ! -e /sys/fs/selinux/enforce ] || chcon -R --reference="\${f%/*}" "$f" 2>/dev/null || true
 done < $work/paths
 mv $work/sent .swarmdeck.files

@@ -1,4 +1,3 @@
-// Which Compose is used and as whom, and that it talks to the very engine that is connected.
 import { describe, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
@@ -26,14 +25,14 @@ async function find(
   }
 }
 
-describe('Compose on a machine', () => {
-  it('is the docker command’s own, asked at the socket of the connection', async () => {
+describe('detecting Compose', () => {
+  it('uses the CLI plugin with the connection’s socket', async () => {
     const { found, host } = await find(() => ({ command: 'docker compose', version: 'v2.40.3', id: 'ABCD' }))
     expect(found).toMatchObject({ command: 'docker compose', version: '2.40.3', asRoot: false })
     expect(host.ran[0]?.script).toContain('DOCKER_HOST=unix:///run/docker.sock; export DOCKER_HOST')
   })
 
-  it('runs as root where the login may not use the engine', async () => {
+  it('falls back to root if the user has no access to Docker', async () => {
     const { found } = await find((asRoot) =>
       asRoot
         ? { command: 'docker-compose', version: '1.29.2', id: 'ABCD' }
@@ -43,22 +42,22 @@ describe('Compose on a machine', () => {
   })
 
   it.each([
-    ['there is none', { command: '', version: '' }, 'standalone.noCompose'],
+    ['Compose is not installed', { command: '', version: '' }, 'standalone.noCompose'],
     [
-      'it reaches another engine',
+      'Compose uses a different daemon',
       { command: 'docker compose', version: '2', id: 'OTHER' },
       'nodeLink.otherMachine',
     ],
     [
-      'it reaches none',
+      'Compose cannot reach the daemon',
       { command: 'docker compose', version: '2', said: 'Cannot connect to the Docker daemon' },
       'docker.notRunning',
     ],
-  ])('is refused where %s', async (_, facts, code) => {
+  ])('fails if %s', async (_, facts, code) => {
     await expect(find(() => facts)).rejects.toMatchObject({ code })
   })
 
-  it('is not looked for without a socket on that machine', async () => {
+  it('fails without a socket on the host', async () => {
     await expect(find(() => ({}), null)).rejects.toMatchObject({ code: 'host.noShell' })
   })
 })
@@ -71,7 +70,7 @@ describe('a project', () => {
     profiles: ['a', 'b'],
   })
 
-  it('keeps its files inside of its folder, and takes only names that a shell takes', async () => {
+  it('rejects paths outside its folder and invalid variable names', async () => {
     for (const path of ['../x.yml', '/etc/x.yml', 'a/../../x.yml', 'a\nb.yml'])
       await expect(projectOf(source(path), undefined, signal), path).rejects.toMatchObject({
         code: 'input.invalid',
@@ -81,10 +80,10 @@ describe('a project', () => {
     })
     await expect(
       projectOf({ ...source('c.yml'), compose: ['d.yml'] }, undefined, signal),
-    ).rejects.toMatchObject({ message: 'The file d.yml is not among the given ones.' })
+    ).rejects.toMatchObject({ message: 'The file d.yml was not provided.' })
   })
 
-  it('is quoted in its scripts, whatever its variables hold', async () => {
+  it('has its paths and variables quoted in scripts', async () => {
     const project = await projectOf(source('it is.yml', { WORD: "it's $(id)" }), undefined, signal)
     const { found } = await find(() => ({ command: 'docker compose', version: '2', id: 'ABCD' }))
     const up = upScript(found, 'shop', project, false)
@@ -103,8 +102,8 @@ describe('a project', () => {
   })
 })
 
-describe('projects of an engine', () => {
-  it('are told by the labels of their containers; one-off ones are none', async () => {
+describe('listing projects', () => {
+  it('groups containers by label and ignores one-off containers', async () => {
     const container = (labels: Record<string, string>, more: object = {}) => ({
       Id: 'abc',
       Names: ['/shop-web-1'],

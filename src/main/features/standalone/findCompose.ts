@@ -1,4 +1,4 @@
-// Which Compose a machine has: the docker CLI's own, else docker-compose; and as whom it reaches the engine there.
+// Detects `docker compose` or `docker-compose` on a host, and whether it needs root to reach Docker.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
@@ -8,22 +8,21 @@ import { askJson } from '../../core/docker/ask.ts'
 
 export interface FoundCompose {
   readonly shell: Shell
-  /** `docker compose` or `docker-compose`. */
   readonly command: 'docker compose' | 'docker-compose'
   readonly version: string
-  /** The login itself may not use the engine; root may. */
+  /** The user has no access to Docker, so commands run as root. */
   readonly asRoot: boolean
-  /** What every script that runs Compose begins with. */
+  /** The first line of every script that runs Compose. */
   readonly preface: string
 }
 
-/** Compose v1, which ended in 2023: it takes a project down by its files only, and refuses newer keys. */
+/** Compose v1 reached end of life in 2023. It needs the files to take a project down and rejects newer keys. */
 export const isFirstCompose = ({ version }: Pick<FoundCompose, 'version'>): boolean =>
   version.startsWith('1.')
 
 /**
- * Looks for Compose over the machine's shell, and makes sure that what it talks to is the connected engine (GET /info, ID).
- * @param socket the engine's socket on that machine
+ * Finds Compose on the host, and compares daemon ids to verify that it uses the connected Docker daemon.
+ * @param socket path of the Docker socket on the host
  * Errors: `standalone.noCompose`, `host.noShell`, `host.rootNeeded`, `docker.permission`, `link.lost`.
  */
 export async function findCompose(
@@ -35,7 +34,7 @@ export async function findCompose(
   if (socket === null)
     throw new AppError(
       'host.noShell',
-      'Compose runs on the machine itself, and this connection has no shell there.',
+      'Compose has to run on the host, but this connection has no shell access.',
     )
   const shell = await (host.clientShell?.(signal) ?? host.shell(signal))
   const preface = `DOCKER_HOST=${shellQuote(`unix://${socket}`)}; export DOCKER_HOST; unset DOCKER_CONTEXT COMPOSE_FILE COMPOSE_PROJECT_NAME COMPOSE_PROFILES`
@@ -57,7 +56,7 @@ export async function findCompose(
   if (found.id === '')
     throw new AppError(
       found.refused ? 'docker.permission' : 'docker.notRunning',
-      `Compose on ${host.address} does not reach the engine at ${socket}${found.said === '' ? '' : `: ${found.said}`}.`,
+      `Compose on ${host.address} cannot reach Docker at ${socket}${found.said === '' ? '' : `: ${found.said}`}.`,
     )
   const info = z
     .looseObject({ ID: z.string() })
@@ -65,18 +64,18 @@ export async function findCompose(
   if (info.ID !== found.id)
     throw new AppError(
       'nodeLink.otherMachine',
-      `Compose on ${host.address} reaches another engine than the connected one.`,
+      `Compose on ${host.address} uses a different Docker daemon than this connection.`,
     )
   return { shell, command: found.command, version: found.version, asRoot, preface }
 }
 
-/** A line a fact: the command, its version, the engine's id, what the engine's client said instead. */
+/** Prints one key=value line each for the command, its version, and the daemon id or Docker's error. */
 const lookScript = [
   'c=; v=',
   'if v=$(docker compose version --short 2>/dev/null); then c="docker compose"',
   'elif v=$(docker-compose version --short 2>/dev/null); then c=docker-compose; fi',
   'echo "command=$c"; echo "version=$v"',
-  // docker-compose may be there without the docker CLI: the engine is then asked through python or not at all.
+  // docker-compose can be installed without the Docker CLI, in which case the daemon id cannot be read.
   'if command -v docker >/dev/null; then',
   '  e=$(docker info --format "{{.ID}}" 2>&1) && echo "id=$(printf %s "$e" | tail -n 1)" || echo "said=$(printf %s "$e" | tail -n 1)"',
   'else echo "said=there is no docker command"; fi',

@@ -1,4 +1,4 @@
-// Compose projects on the connected machine.
+// Compose projects on the connected host.
 import type { Held } from '../images/index.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Host } from '../../core/hosts/host.ts'

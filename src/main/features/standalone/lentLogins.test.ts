@@ -1,4 +1,4 @@
-// Logins that are lent to Compose: the script really runs, with a docker command that tells what it was given.
+// Runs the real script with a fake docker command that prints its config.
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -39,7 +39,7 @@ afterEach(async () => {
   rmSync(home, { recursive: true, force: true })
 })
 
-/** @param docker what the docker command there does */
+/** @param docker the body of the fake docker command */
 async function up(docker: string, config: string | null, ending = signal) {
   writeFileSync(join(home, 'docker'), `#!/bin/sh\n${docker}\n`)
   chmodSync(join(home, 'docker'), 0o755)
@@ -60,13 +60,13 @@ const around = (): string =>
   `HOME=${home}; XDG_DATA_HOME=${home}; TMPDIR=${home}/tmp; export HOME XDG_DATA_HOME TMPDIR; unset DOCKER_CONFIG`
 const left = (): string[] => readdirSync(join(home, 'tmp'))
 
-/** The machine's own shell, but at home in the test's folder. */
+/** The local shell, with HOME set to the test folder. */
 const atHome = (): { shell: Shell; asRoot: boolean } => ({
   asRoot: false,
   shell: { ...shell, must: (script, options) => shell.must(`${around()}\n${script}`, options) },
 })
 
-it('Compose has them beside all that the machine’s own login has, and nobody has them afterwards', async () => {
+it('merges the credentials into the host’s config and deletes them afterward', async () => {
   const own = { auths: { 'other.lab': { auth: 'b3RoZXI=' } }, credsStore: 'pass', proxies: { default: {} } }
   writeFileSync(join(home, '.docker/config.json'), JSON.stringify(own))
   const kept = new Map(Object.entries({ 'docker.io': hub, 'registry.lab:5000': lab, 'old.lab': old }))
@@ -90,19 +90,19 @@ it('Compose has them beside all that the machine’s own login has, and nobody h
   expect(left()).toEqual([])
   expect(existsSync(join(home, '.docker/cli-plugins/docker-compose'))).toBe(true)
   expect(said.sort()).toEqual([
-    'The login kept here for docker.io is lent to Compose',
-    'The login kept here for old.lab is refused there, and left out',
-    'The login kept here for registry.lab:5000 is lent to Compose',
+    'The saved credentials for docker.io are passed to Compose',
+    'The saved credentials for old.lab were rejected and are not used',
+    'The saved credentials for registry.lab:5000 are passed to Compose',
   ])
 })
 
-it('no helper is named where the machine has none: Compose v1 could not build', async () => {
+it('adds no empty helper name if the host has no helper, because that breaks Compose v1', async () => {
   const config = await lend(engine.engine, atHome(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
   expect(config).toContain('"registry.lab:5000":{"auth"')
   expect(config).toContain('"credHelpers":{}')
 })
 
-it('they go as well when Compose is stopped in the middle', async () => {
+it('deletes the credentials if Compose is stopped midway', async () => {
   const config = await lend(engine.engine, atHome(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
   const stop = new AbortController()
   const running = up(`touch ${home}/begun; exec sleep 60`, config, stop.signal)
@@ -114,13 +114,13 @@ it('they go as well when Compose is stopped in the middle', async () => {
   await eventually(async () => expect(left()).toEqual([]))
 })
 
-it('without one Compose has what it always had', async () => {
+it('uses the host’s config if no saved credentials are valid', async () => {
   expect(await lend(engine.engine, atHome(), new Map([['old.lab', old]]), () => {}, signal)).toBeNull()
   const { stdout } = await up('echo "${DOCKER_CONFIG-none}"; cat', null)
   expect(stdout).toBe('none\n')
 })
 
-it('only those are lent that the images need: of services, of files they include, and of what is built', async () => {
+it('passes only the credentials needed by services, included files and builds', async () => {
   const folder = join(home, 'shop')
   mkdirSync(join(folder, 'api'), { recursive: true })
   writeFileSync(

@@ -1,4 +1,4 @@
-// Registry logins that are kept here, lent to one run of Compose: in a docker configuration of its own, which goes with it.
+// Passes saved registry credentials to one Compose run, in a temporary Docker config that is then deleted.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { registryNamed } from '../../../shared/model/registry.ts'
@@ -10,7 +10,7 @@ import type { FoundCompose } from './findCompose.ts'
 
 const patienceMs = 10_000
 
-/** By the registries of these images, as in `docker.io`; one for which nothing is kept here is left out. */
+/** Keyed by registry, such as `docker.io`. Registries without saved credentials are omitted. */
 export function keptFor(
   images: readonly string[],
   kept: (server: string) => Login | null,
@@ -25,10 +25,10 @@ export function keptFor(
 }
 
 /**
- * What Compose has for its config.json: that of whoever runs it there, with these logins. One that its registry refuses is left
- * out, being worse than what the machine has. It holds secrets: only ever sent over stdin.
- * @param say what is lent, without its secret
- * @returns null where nothing is left to lend. Errors: those of the shell, the signal's.
+ * Merges the credentials into the host user's config.json. Rejected credentials are skipped, so that they do not
+ * override the host's own. The result contains secrets and must only be sent over stdin.
+ * @param log never receives secrets
+ * @returns null if no credentials remain. Throws shell errors and the signal's reason.
  */
 export async function lend(
   engine: Engine,
@@ -43,7 +43,7 @@ export async function lend(
       const isRefused = await refuses(engine, server, login, signal)
       if (!isRefused) lent.push(login)
       say(
-        `The login kept here for ${server} is ${isRefused ? 'refused there, and left out' : 'lent to Compose'}`,
+        `The saved credentials for ${server} ${isRefused ? 'were rejected and are not used' : 'are passed to Compose'}`,
       )
     }),
   )
@@ -52,7 +52,7 @@ export async function lend(
   return configWith(own, lent)
 }
 
-/** A registry that cannot be asked refuses nothing: its images may be there already. */
+/** An unreachable registry does not count as a rejection, because the images may already be on the host. */
 async function refuses(engine: Engine, server: string, login: Login, signal: AbortSignal): Promise<boolean> {
   try {
     await checkLogin(engine, server, login, AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]))
@@ -75,8 +75,8 @@ function configWith(own: string, logins: readonly Login[]): string {
   for (const { serveraddress, username = '', password = '', identitytoken } of logins) {
     const auth = Buffer.from(`${username}:${password}`).toString('base64')
     auths[serveraddress] = identitytoken === undefined ? { auth } : { auth, identitytoken }
-    // What a helper does not say, docker does not look for in the file; no helper's name turns to it. Compose v1 looks for a
-    // helper without a name when it builds, and fails: so only where there is one to turn from.
+    // If a helper is configured, Docker ignores `auths` unless the registry's helper name is empty. Compose v1
+    // fails to build with an empty name, so set it only if there is a helper to override.
     if (config['credsStore'] || credHelpers[serveraddress]) credHelpers[serveraddress] = ''
   }
   return JSON.stringify({ ...config, auths, credHelpers })
@@ -86,7 +86,7 @@ function readConfig(text: string): z.infer<typeof configFile> {
   try {
     return configFile.parse(JSON.parse(text))
   } catch {
-    // None, or one that docker itself would not take.
+    // The file is missing or invalid.
     return {}
   }
 }
@@ -94,12 +94,12 @@ function readConfig(text: string): z.infer<typeof configFile> {
 const folder = '${DOCKER_CONFIG:-$HOME/.docker}'
 
 /**
- * What a script begins with to have the configuration that is its input; it must not end with `exec`. Whatever else is in the
- * login's own folder, such as Compose itself, is found in this one.
+ * Script lines that read a Docker config from stdin. The script must not end with `exec`, or the cleanup would
+ * not run. The rest of the user's config folder, including the Compose plugin, is symlinked.
  */
 export const lentLines: readonly string[] = [
   'swarmdeck_config=$(mktemp -d) || exit 1',
-  // The whole process group is told to end, and whoever cleans up with it.
+  // The signal goes to the whole process group, so the cleanup has to ignore it.
   `trap 'trap "" HUP INT TERM; rm -rf "$swarmdeck_config"' EXIT; trap 'exit 1' HUP INT TERM`,
   `for f in "${folder}"/*; do [ "\${f##*/}" = config.json ] || [ ! -e "$f" ] || ln -s "$f" "$swarmdeck_config"; done`,
   '(umask 077; cat > "$swarmdeck_config/config.json") || exit 1',

@@ -1,4 +1,4 @@
-// What an update is told of its machine before it is sent: the scripts really run, in a folder of their own.
+// Runs the real scripts in a temporary folder.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -47,7 +47,7 @@ const yaml = (tag: string): string => `services:
     volumes: ["./redis.conf:/etc/redis.conf:ro"]
 `
 
-it('a password in the .env there is found and stays; what goes and what has no value is named', async () => {
+it('keeps a password in the host’s .env, and lists removed files and unset variables', async () => {
   const host = fakeHost({ run: (script, _, { input }) => ({ stdout: run(script, input) }) })
   const look = async (given: Project) =>
     lookThere({ shell: await host.shell(signal), asRoot: false, preface: ':' }, 'shop', given, signal)
@@ -64,7 +64,7 @@ it('a password in the .env there is found and stays; what goes and what has no v
   expect(await look(text)).toEqual({ stay: ['.env', 'old.conf', 'redis.conf'], go: [], unset: ['PORT'] })
   const more = await project({ 'compose.yaml': yaml('7.4'), 'new.conf': '' })
   expect(await look(more)).toEqual({ stay: ['.env', 'redis.conf'], go: ['old.conf'], unset: ['PORT'] })
-  // One that is sent takes the place of the one there.
+  // An uploaded .env replaces the one on the host.
   const other = await project({ 'compose.yaml': yaml('7.4'), '.env': 'PORT=1' })
   expect((await look(other)).unset).toEqual(['REDIS_PASSWORD'])
 

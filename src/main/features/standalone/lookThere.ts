@@ -1,4 +1,4 @@
-// What an update meets on its machine: the files that were sent before and are not now, and variables that have a value there.
+// Before an update, checks the host for previously sent files and for variables that are set there.
 import { dirname, join } from 'node:path/posix'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { folderLine } from './composeScript.ts'
@@ -6,15 +6,15 @@ import type { FoundCompose } from './findCompose.ts'
 import type { Project } from './project.ts'
 
 export interface Met {
-  /** Files that were sent before, which the project still needs. */
+  /** Previously sent files that the project still needs. */
   readonly stay: readonly string[]
-  /** Those that go, unless they were changed there. */
+  /** Previously sent files that will be removed, unless they were changed on the host. */
   readonly go: readonly string[]
-  /** Names of variables that have no value anywhere: Compose fills in nothing for them. */
+  /** Variables that are not set anywhere. Compose substitutes an empty string. */
   readonly unset: readonly string[]
 }
 
-/** Asks for names alone; no value leaves the machine. Errors: those of the shell. */
+/** Reads only names. No variable value leaves the host. */
 export async function lookThere(
   { shell, asRoot, preface }: Pick<FoundCompose, 'shell' | 'asRoot' | 'preface'>,
   name: string,
@@ -22,7 +22,7 @@ export async function lookThere(
   signal: AbortSignal,
 ): Promise<Met> {
   const paths = new Set(project.entries.map(({ path }) => path))
-  // One that is sent takes the place of the one there.
+  // An uploaded .env replaces the one on the host.
   const dotEnvs = [...new Set(['.env', join(dirname(project.compose[0] ?? ''), '.env')])]
   const staying = dotEnvs.filter((path) => !paths.has(path)).map((path) => `"$d"/${shellQuote(path)}`)
   const script = [

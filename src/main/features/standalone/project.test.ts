@@ -1,4 +1,3 @@
-// What of a folder is sent beside the Compose files: what these only read, whatever .dockerignore says of it.
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -46,7 +45,7 @@ async function written(given: ReturnType<typeof source>): Promise<string> {
   return text
 }
 
-it('what is only read is sent, and the rest that .dockerignore names stays behind', async () => {
+it('sends read-only mounts despite .dockerignore, and skips other ignored files', async () => {
   const at = folderWith(
     [
       'data/CURRENT',
@@ -62,7 +61,7 @@ it('what is only read is sent, and the rest that .dockerignore names stays behin
   )
   const mounts = ['./data/:/data', './data/seed:/seed:ro,z', './html:/html:ro', './html/uploads:/up']
   const yaml = mounting(...mounts, './app.sqlite:/app.sqlite', '.:/all', '/srv:/srv')
-  // As reading the folder brings it along.
+  // Loading the folder would include data/CURRENT like this.
   const given = source({ 'compose.yaml': yaml, 'data/CURRENT': 'x', 'data/new': 'by hand' }, ['compose.yaml'])
   expect((await sent(given, at)).sort()).toEqual([
     '.dockerignore',
@@ -77,13 +76,13 @@ it('what is only read is sent, and the rest that .dockerignore names stays behin
   expect(await projectOf(given, at, signal)).toMatchObject({ ignored: 3, files: 8 })
 })
 
-it('a folder that services write to is sent where .dockerignore does not name it', async () => {
+it('sends a writable folder that is not in .dockerignore', async () => {
   const at = folderWith(['data/a'], '')
   const given = source({ 'compose.yaml': mounting('./data:/data') }, ['compose.yaml'])
   expect(await sent(given, at)).toContain('data/a')
 })
 
-it('what services may write to is told, by its path in the project, with variables filled in', async () => {
+it('lists writable mounts by project path, with variables substituted', async () => {
   const long = (more: string): string => `{ type: bind, source: long, target: /x, ${more} }`
   const yaml = `services:
   a: { volumes: ["\${DB:-./no}:/db", "$PWD/b c:/b", "./ro:/ro:ro", "named:/n", "../out:/o", ".:/all", "/srv:/s", "/anonymous"] }
@@ -94,7 +93,7 @@ it('what services may write to is told, by its path in the project, with variabl
   expect(await written(source(both, ['compose.yaml']))).toBe('./no\n./b c\n./ro/in\n./long\n')
 })
 
-it('mounts begin at the first Compose file’s folder, those of an included one at its own', async () => {
+it('resolves mounts relative to the first Compose file, or to the included file', async () => {
   const at = folderWith(['run/data/a', 'more/data/b', 'data/c', 'run/part/data/d'], '**/data')
   const files = {
     './run/compose.yaml': `include: [part/compose.yaml]\n${mounting('./data:/data:ro')}`,
@@ -109,28 +108,25 @@ it('mounts begin at the first Compose file’s folder, those of an included one 
   ])
 })
 
-// Nothing is closed to root.
-it.skipIf(isWindows || process.getuid?.() === 0)(
-  'what is closed in an ignored folder stays behind',
-  async () => {
-    const at = folderWith(['data/db/a', 'certs/key', 'certs/open', 'src/a'], '*\n!src')
-    chmodSync(join(at, 'data/db'), 0)
-    chmodSync(join(at, 'certs/key'), 0)
-    const given = source({ 'c.yml': mounting('./data:/data', './data/db/a:/a:ro', './certs:/certs:ro') }, [
-      'c.yml',
-    ])
-    const found = await sent(given, at)
-    chmodSync(join(at, 'data/db'), 0o700)
-    expect(found.sort()).toEqual(['.dockerignore', 'c.yml', 'certs/open', 'src/a'])
-  },
-)
+// Permissions do not apply to root.
+it.skipIf(isWindows || process.getuid?.() === 0)('skips unreadable files in an ignored folder', async () => {
+  const at = folderWith(['data/db/a', 'certs/key', 'certs/open', 'src/a'], '*\n!src')
+  chmodSync(join(at, 'data/db'), 0)
+  chmodSync(join(at, 'certs/key'), 0)
+  const given = source({ 'c.yml': mounting('./data:/data', './data/db/a:/a:ro', './certs:/certs:ro') }, [
+    'c.yml',
+  ])
+  const found = await sent(given, at)
+  chmodSync(join(at, 'data/db'), 0o700)
+  expect(found.sort()).toEqual(['.dockerignore', 'c.yml', 'certs/open', 'src/a'])
+})
 
-it.skipIf(isWindows)('a name that no list of files can hold is refused', async () => {
+it.skipIf(isWindows)('rejects a file name with a line break', async () => {
   const at = folderWith(['a\nb'], '')
   await expect(sent(source({ 'c.yml': '' }, ['c.yml']), at)).rejects.toMatchObject({ code: 'input.invalid' })
 })
 
-it('what the Compose files name and is not sent stays there; beside a Compose file alone, all does', async () => {
+it('keeps referenced files that are not sent, and all files if only the Compose file is sent', async () => {
   const yaml = mounting('./redis.conf:/etc/redis.conf', './html:/html:ro', './tls:/tls:ro')
   const files = { 'compose.yaml': yaml, 'html/new': 'x' }
   const { stays } = await projectOf(source(files, ['compose.yaml']), undefined, signal)
@@ -139,7 +135,7 @@ it('what the Compose files name and is not sent stays there; beside a Compose fi
   expect(alone.stays).toEqual(['.'])
 })
 
-it('variables without a value and without a default are named', async () => {
+it('lists variables that have neither a value nor a default', async () => {
   const yaml = 'services: { a: { image: "$A:${B:-1}", command: "${C} ${D:?needed} $E $$F" } }'
   const given = { ...source({ 'c.yml': yaml, '.env': 'A=1' }, ['c.yml']), env: { E: '' } }
   expect((await projectOf(given, undefined, signal)).unset).toEqual(['C', 'D'])

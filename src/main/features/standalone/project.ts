@@ -1,4 +1,4 @@
-// A Compose project's files, held until compose.up sends them to the machine they are meant for.
+// Collects a Compose project's files, which are held until `compose.up` sends them to the host.
 import { statSync } from 'node:fs'
 import { join, dirname, normalize } from 'node:path/posix'
 import { AppError } from '../../../shared/errors.ts'
@@ -13,39 +13,38 @@ import { modeForContent } from '../../core/platform/fileModes.ts'
 import { topOf, referredFiles } from '../stacks/index.ts'
 import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
 
-/** In the archive: what services may write to, a path a line. Not among the files that are counted. */
+/** Archive entry that lists the paths services can write to, one per line. Not included in the file count. */
 export const mountsFile = '.swarmdeck.mounts'
-/** Beside it, the same way: `stays`. */
+/** Archive entry that lists `keptPaths` in the same format. */
 export const staysFile = '.swarmdeck.stays'
 
-/** What `compose.up` sends and starts. */
 export interface Project {
   readonly entries: readonly TarEntry[]
-  /** Which of the files are merged, in this order. */
+  /** The Compose files, in merge order. */
   readonly compose: readonly string[]
-  /** Variables given beside the files. They may be secret: only ever sent over stdin. */
+  /** Extra variables. They may be secret, so they must only be sent over stdin. */
   readonly env: Readonly<Record<string, string>>
-  /** Names of those that the Compose files are filled in with, and that neither they nor what is sent gives a value. */
+  /** Variables that the Compose files use but that have neither a default nor a provided value. */
   readonly unset: readonly string[]
   /**
-   * Files and folders that the Compose files name and of which nothing is sent: what was sent of them before stays. `.` where
-   * there is nothing but Compose files, which say nothing of what was beside them.
+   * Paths that the Compose files refer to but that are not in this upload, so the host keeps its copies. It is
+   * `.` if only Compose files are sent, because that says nothing about the other files.
    */
   readonly stays: readonly string[]
   readonly profiles: readonly string[]
-  /** What is pulled for it, also for builds in the folder. */
+  /** Images to pull, including the base images of builds in the folder. */
   readonly images: readonly string[]
-  /** Those of its builds, from its folder; they may be there from before, or nowhere. `.` as in `Build`. */
+  /** Relative to the project folder. They may exist only on the host, or not at all. See `Build` for `.`. */
   readonly dockerfiles: readonly string[]
   readonly files: number
   readonly bytes: number
-  /** Files and whole folders that .dockerignore left out. */
+  /** Number of files and whole folders excluded by .dockerignore. */
   readonly ignored: number
 }
 
 /**
- * @param folder of this machine, sent whole beside the files (which win); for builds and relative mounts
- * Errors: `input.invalid` for paths that leave the folder, names of variables that no shell takes, a folder that cannot be read.
+ * @param folder a local folder to send for builds and relative mounts. Files in `source` take precedence.
+ * Errors: `input.invalid` for paths outside the folder, invalid variable names or an unreadable folder.
  */
 export async function projectOf(
   source: StackSource,
@@ -54,7 +53,7 @@ export async function projectOf(
 ): Promise<Project> {
   for (const name of Object.keys(source.env)) {
     if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name))
-      throw new AppError('input.invalid', `${name} cannot be the name of a variable.`, {
+      throw new AppError('input.invalid', `${name} is not a valid variable name.`, {
         field: 'source.env',
       })
   }
@@ -70,7 +69,7 @@ export async function projectOf(
     for (const { dockerfile, args } of builds)
       images.push(...imagesUsed(await dockerfileIn(context, dockerfile).catch(() => ''), args))
     for (const entry of context.entries) entries.set(entry.path, unpackable(entry))
-    // Reading a Compose file brings its small mounts along, whatever .dockerignore says.
+    // Loading a Compose file includes its small mounts regardless of .dockerignore, so filter them here.
     const hasLeft = (path: string): boolean =>
       !entries.has(path) &&
       folders.some((each) => path.startsWith(`${each}/`) && entries.get(each)?.content.kind !== 'link') &&
@@ -86,7 +85,7 @@ export async function projectOf(
   const compose = source.compose.map(insidePath)
   const missing = compose.find((path) => !entries.has(path))
   if (missing !== undefined)
-    throw new AppError('input.invalid', `The file ${missing} is not among the given ones.`, {
+    throw new AppError('input.invalid', `The file ${missing} was not provided.`, {
       field: 'source.compose',
     })
   const all = [...entries.values()]
@@ -114,8 +113,8 @@ export async function projectOf(
 }
 
 /**
- * What the Compose files mount, read or have pulled. .dockerignore is about builds, and a service needs its files all the same;
- * but for folders that services write to: what is in them here is of the containers here.
+ * Finds the paths and images that the Compose files refer to. Needed files are sent despite .dockerignore, which
+ * is meant for builds. Writable folders are the exception, because their contents belong to local containers.
  */
 function usedBy(source: StackSource): {
   needed: string[]
@@ -144,7 +143,7 @@ function usedBy(source: StackSource): {
     for (const each of pulled.builds) builds.push({ ...each, dockerfile: join(from, each.dockerfile) })
     for (const each of referred.compose) {
       const its = inFolder(join(from, each))
-      // What an included file names begins at its own folder.
+      // Paths in an included file are relative to that file's folder.
       if (!waiting.some((other) => other.path === its)) waiting.push({ path: its, from: dirname(its) })
     }
   }
@@ -165,7 +164,7 @@ function isFile(path: string): boolean {
 
 const inFolder = (path: string): string => normalize(path).replace(/\/$/, '')
 
-/** The list of what was sent has a path a line, and its owner must get into what is unpacked. */
+/** The manifest has one path per line, and the owner must be able to read everything that is unpacked. */
 function unpackable(entry: TarEntry): TarEntry {
   if (entry.path.includes('\n'))
     throw new AppError('input.invalid', `The name of ${JSON.stringify(entry.path)} has a line break in it.`, {
@@ -175,28 +174,26 @@ function unpackable(entry: TarEntry): TarEntry {
   return { ...entry, mode: entry.mode | (entry.content.kind === 'folder' ? 0o700 : 0o400) }
 }
 
-/** Relative and without `..`; a path that leaves the project's folder is refused. */
+/** Normalizes a relative path. Throws if it points outside the project folder. */
 function insidePath(path: string): string {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.')
   if (path.startsWith('/') || parts.length === 0 || parts.includes('..') || /[\0\n\\]/.test(path))
     throw new AppError('input.invalid', `The file ${path} is outside of the project’s folder.`, {
-      hint: 'Move it into the folder, and name it by its path from there.',
+      hint: 'Move it into the folder and refer to it by a relative path.',
       field: 'source.files',
     })
   return parts.join('/')
 }
 
-// What the services of a Compose file mount from beside it, and whether they may write there.
-
 interface Mount {
-  /** As written, with its variables filled in. */
+  /** As written in the file, with variables substituted. */
   readonly source: string
   readonly isWritable: boolean
 }
 
-/** Relative ones only. Never throws: Compose itself says what is wrong with a file. */
+/** Returns relative bind mounts only. Never throws, because Compose reports invalid files itself. */
 function mountsOf(text: string, lookup: Lookup): Mount[] {
-  // On the machine it is the folder that the files are sent to.
+  // On the host, PWD is the project folder.
   const filled = (value: unknown): string =>
     substitute(typeof value === 'string' || value === true ? String(value) : '', (name) =>
       name === 'PWD' ? '.' : lookup(name),
@@ -224,20 +221,18 @@ function shortMount(text: string): { type: string; source: string; isReadOnly: b
   return { type: mount.type, source: mount.source ?? '', isReadOnly: mount.read_only === true }
 }
 
-// Which images a Compose file has pulled: those that services name, and those that what they build begins from.
-
 interface Pulled {
   readonly images: readonly string[]
   readonly builds: readonly Build[]
 }
 
 interface Build {
-  /** From the folder of the file; `.` where it is in the Compose file itself, or not in the project. */
+  /** Relative to the Compose file. `.` if the Dockerfile is inline or outside the project. */
   readonly dockerfile: string
   readonly args: Readonly<Record<string, string>>
 }
 
-/** Never throws: Compose itself says what is wrong with a file. */
+/** Never throws, because Compose reports invalid files itself. */
 function pulledBy(text: string, lookup: Lookup): Pulled {
   const filled = (value: unknown): string =>
     typeof value === 'string' || typeof value === 'number' ? substitute(String(value), lookup).text : ''
@@ -257,7 +252,7 @@ function pulledBy(text: string, lookup: Lookup): Pulled {
       const given = isRecord(args)
         ? Object.entries(args).map(([name, value]) => (value === null ? name : `${name}=${filled(value)}`))
         : listOf(args).map(filled)
-      // One without a value has that of the variable of its name, else the Dockerfile's default.
+      // An argument without a value uses the variable of the same name, or else the Dockerfile's default.
       const pairs = given.flatMap((each) => {
         const [name = '', value = lookup(name)] = each.split(/=(.*)/s)
         return value === undefined ? [] : [[name, value] as const]
@@ -273,5 +268,5 @@ function pulledBy(text: string, lookup: Lookup): Pulled {
   }
 }
 
-/** Other folders of the machine, and repositories. */
+/** Matches absolute paths and repository URLs. */
 const isElsewhere = (context: string): boolean => /^(\/|[a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)

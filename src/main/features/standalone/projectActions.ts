@@ -1,4 +1,4 @@
-// Compose projects on an engine that is in no swarm: up and down, by the Compose of that machine.
+// Starts and stops Compose projects on a standalone Docker host, using the host's own Compose.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { tarOf } from '../../core/docker/tar.ts'
@@ -23,7 +23,7 @@ import { takeSteps, type Glimpse, type Outcome, type Step } from '../../core/act
 import { linesOf, whileSpeaking } from '../../core/actions/whileSpeaking.ts'
 import type { ProjectTools } from './tools.ts'
 
-/** Errors: `standalone.noCompose`, `host.noShell`, `input.invalid` where the files are gone. What is done are the steps. */
+/** All work happens in the steps. Errors: `standalone.noCompose`, `host.noShell`, `input.invalid` if the files expired. */
 export async function projectUp(
   engine: Engine,
   action: ActionOf<'compose.up'>,
@@ -42,10 +42,7 @@ export async function projectUp(
       const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0)
       yield {
         detail: `Sending ${preciseBytes(project.bytes)}`,
-        log:
-          project.ignored === 0
-            ? []
-            : [`Not sent, as .dockerignore says: ${project.ignored} of the folder’s files and folders`],
+        log: project.ignored === 0 ? [] : [`Files and folders excluded by .dockerignore: ${project.ignored}`],
       }
       const script = unpackScript(action.project, bytes, project.compose)
       let said: string
@@ -59,14 +56,16 @@ export async function projectUp(
       folder = said.trim().split('\n').at(-1) ?? ''
       const [kept, gone] = [keptIn(said), goneIn(said)]
       const log = [
-        ...(kept.length > mostNamed ? kept.map((path) => `${path} stays as it was changed there`) : []),
-        ...(gone.length > mostNamed ? gone.map((path) => `${path} was removed there`) : []),
+        ...(kept.length > mostNamed
+          ? kept.map((path) => `${path} was kept because it was changed on the host`)
+          : []),
+        ...(gone.length > mostNamed ? gone.map((path) => `${path} was removed from the host`) : []),
       ]
-      if (log.length > 0) yield { detail: 'Files are sent', log }
+      if (log.length > 0) yield { detail: 'Files sent', log }
       const count = `${project.files} ${project.files === 1 ? 'file' : 'files'}`
       return {
         state: 'done',
-        detail: `${count} in ${folder}, which only its owner may read${changesInWords(kept, gone)}`,
+        detail: `${count} in ${folder}, which only its owner can read${changesInWords(kept, gone)}`,
       }
     },
   }
@@ -86,11 +85,11 @@ export async function projectUp(
     },
   }
   return accepted(action, [send, up], {
-    done: () => `${action.project} is up, by ${found.command} ${found.version}`,
+    done: () => `${action.project} is up (${found.command} ${found.version})`,
     standing: () =>
       folder === ''
         ? 'Nothing was started'
-        : `What was started of ${action.project} stays; its files are in ${folder}`,
+        : `Containers of ${action.project} that already started keep running; its files are in ${folder}`,
   })
 }
 
@@ -113,21 +112,21 @@ export async function projectDown(
       composed(found, async () => ({ script: downScript(found, known, action.volumes) }), 'down', ending),
   }
   return accepted(action, [down, gone(action.project)], {
-    done: () => `${action.project} is down${action.volumes ? ', its volumes are removed' : ''}`,
-    standing: () => `Part of ${action.project} may be there still`,
+    done: () => `${action.project} is down${action.volumes ? ' and its volumes were removed' : ''}`,
+    standing: () => `Parts of ${action.project} may still exist`,
   })
 }
 
-/** What Compose could not find, as a project whose files are elsewhere, is told instead of being taken for done. */
+/** Compose can succeed without finding all containers, for example if the project's files are elsewhere. */
 const gone = (project: string): Step => ({
-  title: 'Look whether anything is left',
+  title: 'Check for leftover containers',
   async *take(tools: StepTools, signal): AsyncGenerator<Glimpse, Outcome> {
-    yield { detail: 'Asking the engine' }
+    yield { detail: 'Listing containers' }
     const [left] = await listProjects(await tools.engine(signal), signal, project)
-    if (left === undefined) return { state: 'done', detail: 'Nothing is left of it' }
+    if (left === undefined) return { state: 'done', detail: 'No containers are left' }
     const names = left.containers.map(({ name }) => name).join(', ')
     throw new AppError('engine.conflict', `Compose left ${names} of ${project} behind.`, {
-      hint: 'Look at the log; remove them with docker rm where they are not wanted.',
+      hint: 'Check the log. If you do not need these containers, remove them with docker rm.',
     })
   },
 })
@@ -168,12 +167,12 @@ async function* composed(
       'host.commandFailed',
       `${found.command} ${verb} failed${because === '' ? '' : `: ${because}`}.`,
       {
-        hint: 'Read what it printed in the log, correct the cause, then try again.',
+        hint: 'Check its output in the log, fix the cause, then try again.',
         details: { code: result.code },
       },
     )
   }
-  return { state: 'done', detail: verb === 'up' ? 'It is up' : 'It is down' }
+  return { state: 'done', detail: verb === 'up' ? 'The project is up' : 'The project is down' }
 }
 
 const accepted = (

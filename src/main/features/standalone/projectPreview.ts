@@ -1,4 +1,3 @@
-// What bringing a Compose project up or down does, before it is done.
 import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
@@ -27,12 +26,12 @@ export async function projectPreview(
   ])
   const by: Consequence = {
     tone: isFirstCompose(found) ? 'warn' : 'idle',
-    text: `By ${found.command} ${found.version} of ${host.address}`,
+    text: `Uses ${found.command} ${found.version} on ${host.address}`,
     detail: [
       isFirstCompose(found)
-        ? 'That is Compose v1, which ended in 2023: it refuses newer keys. Install docker-compose-plugin there for v2.'
+        ? 'Compose v1 reached end of life in 2023 and rejects newer keys. Install docker-compose-plugin on the host to get v2.'
         : '',
-      found.asRoot ? 'As root.' : '',
+      found.asRoot ? 'It runs as root.' : '',
     ]
       .filter(Boolean)
       .join(' '),
@@ -51,15 +50,15 @@ export async function projectPreview(
       consequences: [
         {
           tone: 'busy',
-          text: `${files} ${files === 1 ? 'file' : 'files'} (${preciseBytes(bytes)}) go to ${host.address}`,
-          detail: `Into ~/.local/share/swarmdeck/projects/${action.project} there, which only its owner may read.`,
+          text: `${files} ${files === 1 ? 'file' : 'files'} (${preciseBytes(bytes)}) will be sent to ${host.address}`,
+          detail: `They are stored in ~/.local/share/swarmdeck/projects/${action.project}, which only its owner can read.`,
         },
         ...meeting(met),
         known === undefined
           ? { tone: 'ok', text: `Compose starts ${action.project}`, detail: `From ${compose.join(', ')}.` }
           : {
               tone: 'warn',
-              text: `${known.running} of ${known.containers.length} containers run; those that differ are made anew`,
+              text: `${known.running} of ${known.containers.length} containers running; changed containers are recreated`,
               detail: 'Services that are no longer in the files are removed.',
             },
         ...(known === undefined || isFromHere(known) ? [] : [elsewhere(known)]),
@@ -85,7 +84,7 @@ export async function projectPreview(
         detail: known.containers.map(({ name }) => name).join(', '),
       },
       action.volumes
-        ? { tone: 'bad', text: 'Its volumes are removed with all that is in them', detail: '' }
+        ? { tone: 'bad', text: 'Its volumes and all their data are removed', detail: '' }
         : { tone: 'ok', text: 'Its volumes stay', detail: '' },
       by,
     ],
@@ -104,36 +103,37 @@ function meeting({ stay, go, unset }: Met): Consequence[] {
       tone: 'bad' as const,
       names: unset,
       text: `${unset.join(', ')} ${value} no value`,
-      detail: 'Compose fills in nothing there, also for a password.',
+      detail: 'Compose substitutes an empty string, even for a password.',
     },
     {
       tone: 'warn' as const,
       names: go,
-      text: `${go.length} ${file} removed there: ${filesInWords(go)}`,
-      detail: 'Sent before, and neither sent nor named now. What was changed there stays.',
+      text: `${go.length} ${file} removed from the host: ${filesInWords(go)}`,
+      detail:
+        'They are from an earlier upload and are no longer used. Files that were changed on the host are kept.',
     },
     {
       tone: 'ok' as const,
       names: stay,
-      text: `${filesInWords(stay)} ${stay.length === 1 ? 'stays' : 'stay'} there`,
-      detail: 'Sent before, and not now.',
+      text: `${filesInWords(stay)} ${stay.length === 1 ? 'stays' : 'stay'} on the host`,
+      detail: 'Kept from an earlier upload.',
     },
   ].flatMap(({ names, ...consequence }) => (names.length === 0 ? [] : [consequence]))
 }
 
-/** Whether its files were sent by a program like this one. */
+/** Whether any Swarmdeck installation uploaded the project's files. */
 const isFromHere = ({ name, folder }: ComposeProject): boolean =>
   folder === '' || folder.endsWith(`/swarmdeck/projects/${name}`)
 
 const lending = (servers: readonly string[]): Consequence => ({
   tone: 'idle',
-  text: `Compose pulls with the login kept here for ${servers.join(', ')}`,
-  detail: 'Stored there only while Compose runs, then deleted.',
+  text: `Compose pulls with the saved credentials for ${servers.join(', ')}`,
+  detail: 'They are stored on the host only while Compose runs.',
 })
 
 const elsewhere = ({ folder }: ComposeProject): Consequence => ({
   tone: 'warn',
-  text: `It was started by someone else, from ${folder}`,
+  text: `It was started outside Swarmdeck, from ${folder}`,
   detail:
-    'The files there stay, and are no longer what runs. What was mounted from beside them is mounted from the files that are sent now: send the whole folder where it holds data.',
+    'Those files are kept but no longer used. Relative mounts will point to the uploaded files instead, so send the whole folder if it contains data.',
 })

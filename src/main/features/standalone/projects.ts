@@ -1,4 +1,4 @@
-// The Compose projects of an engine, by the labels that Compose puts on their containers: what its own `ls` and `ps` rest on.
+// Lists Compose projects from container labels, as `docker compose ls` and `ps` do.
 import { z } from 'zod'
 import type { ComposeProject, ProjectContainer } from '../../../shared/contract/standalone.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -28,8 +28,7 @@ type ContainerRecord = z.infer<typeof containerRecord>
 const label = (name: string): string => `com.docker.compose.${name}`
 
 /**
- * GET /containers/json with stopped ones; by name. One-off containers of `compose run` are left out, as `ps` does.
- * @param only the name of one project. Errors: those of the engine.
+ * Sorted by name. Includes stopped containers, but not one-off containers from `compose run`.
  */
 export async function listProjects(
   engine: Engine,
@@ -86,7 +85,7 @@ const stateOf = (state: string): ProjectContainer['state'] => {
   return known.find((each) => each === state.toLowerCase()) ?? 'created'
 }
 
-/** GET /containers/json tells it only within the status. */
+/** GET /containers/json reports health only as part of the status text. */
 const healthOf = (status: string): ProjectContainer['health'] => {
   if (status.includes('(healthy)')) return 'healthy'
   if (status.includes('(unhealthy)')) return 'unhealthy'

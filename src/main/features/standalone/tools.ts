@@ -2,6 +2,6 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Project } from './project.ts'
 
 export interface ProjectTools extends ActionTools {
-  /** A Compose project's files, by the id of standalone.hold. Errors: `input.invalid` if it has expired. */
+  /** Takes the id returned by `standalone.hold`. Errors: `input.invalid` if it has expired. */
   project(id: string): Project
 }

@@ -1,4 +1,4 @@
-// Adding or changing a connection by its address: where the engine is, how to reach it, a test before it is saved.
+// Adds or edits a connection, with an optional test before saving.
 import { Button, Modal, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import { useState, type FormEvent } from 'react'
 import { Link, useNavigate } from 'react-router'
@@ -34,9 +34,9 @@ import { useSecretsKept } from './secretsKept.ts'
 import { viaWords } from './viaWords.ts'
 
 export interface AddressDialogProps {
-  /** The connection to change; a new one where left out. */
+  /** Omit to add a new connection. */
   readonly connection?: Connection
-  /** Fills the form from a found place. */
+  /** Prefills the form from an endpoint found on this computer. */
   readonly place?: FoundPlace | null
   readonly onClose: () => void
 }
@@ -47,11 +47,11 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
   const secretsNote = useSecretsKept()
   const [request, setRequest] = useState<'save' | 'test'>('save')
   const [tested, setTested] = useState<ConnectionTest | null>(null)
-  /** The saved cluster that a new address turned out to be part of. */
+  /** Set if the new address belongs to a cluster that is already saved. */
   const [same, setSame] = useState<Connection | null>(null)
   const connections = (useConnections().list ?? []).map((each) => each.connection)
   const isNew = connection === undefined
-  // Secrets that are kept were given for the old address.
+  // Saved secrets belong to the old address, so they do not carry over to another endpoint.
   const kept = place === null ? connection : undefined
   const isDemo = connection?.demo === true
   const form = useEndpointForm(initialForm(connection, place), (values) =>
@@ -80,7 +80,7 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
     form.set(asked.form)
     form.setErrors({ [asked.field]: `${error.message} ${error.hint}` })
   }
-  /** Asked only where there is a swarm that it may belong to. What cannot be reached now is saved all the same. */
+  /** Skipped if no swarm is saved yet. An address that is unreachable now can still be saved. */
   const savedSwarmOf = async (draft: ConnectionDraft): Promise<Connection | null> => {
     if (!connections.some(({ swarmId }) => swarmId !== undefined)) return null
     const found = tested ?? (await client.connections.test(draft).catch(() => null))
@@ -132,7 +132,7 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
         {!isDemo && (
           <>
             <SegmentedControl
-              aria-label="How the engine is reached"
+              aria-label="Connection type"
               value={values.kind}
               onChange={(kind) => change({ kind })}
               data={ENDPOINT_KINDS}
@@ -146,7 +146,7 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
           </>
         )}
         <Switch
-          label="Read-only: refuse every change through this connection"
+          label="Read-only: block all changes through this connection"
           checked={values.readOnly}
           onChange={(event) => change({ readOnly: event.currentTarget.checked })}
         />
@@ -154,10 +154,11 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
         {same !== null && (
           <div className={dialog.found} data-status="warn" role="status">
             <StatusWord status="warn" strong>
-              This machine is part of {same.name}, which is saved already
+              This node belongs to {same.name}, which is already saved
             </StatusWord>
             <div>
-              {same.name} shows the whole swarm, and uses another manager when its own does not answer.{' '}
+              {same.name} shows the whole swarm, and switches to another manager if the saved one is not
+              responding.{' '}
               <Link to={address.overview(same.id)} onClick={onClose}>
                 Open {same.name}
               </Link>
@@ -167,7 +168,7 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
         {failure !== null && asksUser(failure) && (
           <div className={dialog.found} data-status="warn" role="status">
             <StatusWord status="warn" strong>
-              The login needs your answer
+              The server needs more input to log you in
             </StatusWord>
             <div>
               {failure.message} {failure.hint}
@@ -177,7 +178,7 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
         {failure !== null && !asksUser(failure) && (
           <ErrorNotice
             error={failure}
-            title={request === 'test' ? 'It could not be reached.' : 'It was not saved.'}
+            title={request === 'test' ? 'Could not connect.' : 'The connection was not saved.'}
           />
         )}
         <DialogFooter
@@ -210,11 +211,10 @@ function initialForm(connection: Connection | undefined, place: FoundPlace | nul
   return emptyForm()
 }
 
-// What a test of a connection found, in a sentence.
-
 const swarmWords: Readonly<Record<ConnectionTest['swarm'], string>> = {
   manager: 'a manager of its swarm',
-  worker: 'a worker: connect to a manager to see the cluster',
+  worker:
+    'a worker, which only runs tasks. To see the cluster, connect to a manager, one of the nodes that control the swarm',
   none: 'not in a swarm',
   locked: 'a manager of a locked swarm',
 }

@@ -1,4 +1,4 @@
-// Connects a saved connection; the link's own state then shows what becomes of it.
+// Starts connecting. The connection's status shows the progress and the result.
 import { Button } from '@mantine/core'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { tellFailure } from './tellFailure.ts'

@@ -1,4 +1,4 @@
-// Every dialog about connections, one at a time; opened from anywhere through the context.
+// Renders the connection dialogs, one at a time. Any component can open them through the context.
 import { Modal, PasswordInput } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState, useMemo, type ReactNode } from 'react'
@@ -85,7 +85,7 @@ interface SecretsInTurnProps {
   readonly onAsked: (connectionId: string) => void
 }
 
-/** Asks for one secret after the other; then for what servers ask. */
+/** Prompts for missing secrets one at a time, then shows any interactive server prompts. */
 function SecretsInTurn({ connectionIds, onAsked }: SecretsInTurnProps) {
   const { list } = useConnections()
   const next = list?.find(
@@ -97,7 +97,7 @@ function SecretsInTurn({ connectionIds, onAsked }: SecretsInTurnProps) {
   return <LinkDialog key={id} kind="secret" connectionId={id} onClose={() => onAsked(id)} />
 }
 
-/** A dialog about what a failed link waits for; gone when it no longer does. */
+/** Prompts for the input that a failed connection needs, and closes once it is no longer needed. */
 function LinkDialog({ kind, connectionId, onClose }: LinkDialogProps) {
   const { list } = useConnections()
   const saved = list?.find((each) => each.connection.id === connectionId)
@@ -111,8 +111,6 @@ function LinkDialog({ kind, connectionId, onClose }: LinkDialogProps) {
   if (hostKey === null || link.error.code !== 'ssh.hostKeyUnknown') return null
   return <FirstContactDialog name={saved.connection.name} hostKey={hostKey} onClose={onClose} />
 }
-
-// Forgetting a connection: what goes, what stays.
 
 interface RemoveDialogProps {
   readonly connection: Connection
@@ -140,11 +138,11 @@ function RemoveDialog({ connection, onClose }: RemoveDialogProps) {
         connection.demo
           ? [{ tone: 'warn', text: 'The demo swarm stops.', detail: 'Opening it again starts a fresh one.' }]
           : [
-              { tone: 'ok', text: 'The cluster goes on as it is.', detail: 'Nothing on it is changed.' },
+              { tone: 'ok', text: 'The cluster keeps running.', detail: 'Nothing on it is changed.' },
               {
                 tone: 'warn',
-                text: 'Its address and saved secrets are forgotten.',
-                detail: 'Key files, known_hosts and the audit log stay.',
+                text: 'Its address and saved credentials are deleted.',
+                detail: 'Key files, known_hosts and the audit log are kept.',
               },
             ]
       }
@@ -164,7 +162,7 @@ interface ErrorDialogProps {
   readonly onClose: () => void
 }
 
-// Has one key chosen where the server refused to look at all of them.
+// Lets the user choose a key if the server disconnected before all keys were tried.
 
 function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
   const client = useClient()
@@ -196,7 +194,7 @@ function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
   )
 }
 
-// Asks for the password or passphrase that a link waits for, says which machine it is for and whether it is kept.
+// Prompts for a missing password or passphrase, and shows which host it is for and whether it is saved.
 
 function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
   const client = useClient()
@@ -230,7 +228,7 @@ function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
         note={secretsNote}
       >
         <PasswordInput
-          label={`The ${what} of ${machineOf(connection, hop)}`}
+          label={`Enter the ${what} for ${machineOf(connection, hop)}`}
           {...form.text('secret')}
           autoComplete="off"
           visibilityToggleButtonProps={{ 'aria-label': `Show the ${what}` }}
@@ -241,18 +239,18 @@ function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
   )
 }
 
-/** As in `deploy@10.20.0.11`, or that of the jump host that asks. */
+/** Formats the target or jump host, for example `deploy@10.20.0.11`. */
 function machineOf({ endpoint }: Connection, hop: number): string {
   if (endpoint.kind !== 'ssh') return 'this connection'
   const machine = hop === 0 ? endpoint : endpoint.jump[hop - 1]
   return machine === undefined ? 'this connection' : `${machine.user}@${machine.host}`
 }
 
-// A server that asks questions (keyboard-interactive): shown as it asks them, answered or given up.
+// Keyboard-interactive SSH authentication.
 
 type Asking = Extract<LinkState, { state: 'asking' }>
 
-/** Opens by itself for the first link that asks. */
+/** Opens automatically for the first connection with a pending prompt. */
 function AskDialog() {
   const { list } = useConnections()
   for (const { connection, glance } of list ?? []) {
@@ -290,17 +288,17 @@ function Questions({ connectionId, name, link }: QuestionsProps) {
       })
   }
   return (
-    <Modal opened={!isSent} onClose={() => send(null)} title={`${name} asks`} withCloseButton={false}>
+    <Modal opened={!isSent} onClose={() => send(null)} title={`Log in to ${name}`} withCloseButton={false}>
       <DialogForm
         form={form}
         onSubmit={({ answers }) => send(answers)}
         onCancel={() => send(null)}
         submitLabel="Answer"
-        cancelLabel="Give up"
-        note="These answers are not kept."
+        cancelLabel="Cancel"
+        note="These answers are not saved."
         intro={
           link.title === ''
-            ? `${link.host} wants to know more before it lets you in.`
+            ? `${link.host} needs more information to log you in.`
             : `${link.host}: ${link.title}`
         }
       >

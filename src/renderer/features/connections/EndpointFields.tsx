@@ -1,4 +1,3 @@
-// The fields of an address, by how the engine is reached.
 import { PasswordInput, TextInput } from '@mantine/core'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { PathInput } from '../../ui/PathInput.tsx'
@@ -13,7 +12,7 @@ export interface EndpointFieldsProps {
   readonly errors: FieldErrors
   readonly secretKnown: boolean
   readonly autoFocus: boolean
-  /** False where no engine is looked for on that machine. */
+  /** Set to false to hide the Docker socket field. */
   readonly hasEngine?: boolean
 }
 
@@ -87,7 +86,7 @@ function LocalFields({ form, onChange, errors, secretKnown }: EndpointFieldsProp
 
 type SudoFieldProps = Pick<EndpointFieldsProps, 'form' | 'onChange' | 'secretKnown'>
 
-/** Only for what needs root on that machine: backups of a manager, ports, the engine's service. */
+/** Needed only for tasks that require root: manager backups, firewall ports and the Docker service. */
 function SudoField({ form, onChange, secretKnown }: SudoFieldProps) {
   const isByPassword = form.kind === 'ssh' && form.target.auth === 'password'
   return (

@@ -1,4 +1,4 @@
-// First contact with a machine: its key's fingerprint, how to compare it, and only then the button that trusts it.
+// Shows an unknown host key's fingerprint. The user must verify it before trusting it.
 import { Checkbox, Modal, SegmentedControl, TextInput } from '@mantine/core'
 import { IconKey } from '@tabler/icons-react'
 import { useQueryClient } from '@tanstack/react-query'
@@ -16,11 +16,11 @@ import dialog from './Dialog.module.css'
 import classes from './HostKey.module.css'
 
 export interface FirstContactDialogProps {
-  /** What the user calls it: the connection's name. */
+  /** The display name of the connection or node. */
   readonly name: string
   readonly hostKey: HostKeyDetails
   readonly onClose: () => void
-  /** After it was remembered; a saved connection tries again by itself. */
+  /** Called after the key is saved. Saved connections retry automatically. */
   readonly onTrusted?: () => void
 }
 
@@ -46,10 +46,10 @@ export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstC
     <Modal
       opened
       onClose={onClose}
-      title={`First contact with ${name}`}
+      title={`Verify the host key of ${name}`}
       size={560}
       withCloseButton={false}
-      // Another dialog may have asked for it.
+      // It can open on top of another dialog.
       zIndex={300}
     >
       <DialogForm
@@ -58,25 +58,25 @@ export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstC
         onCancel={onClose}
         submitLabel="Trust this key"
         disabled={!mayTrust}
-        errorTitle="The key was not remembered."
+        errorTitle="The key was not saved."
         note={
           <SegmentedControl
-            aria-label="Where the key is remembered"
+            aria-label="Where to save the key"
             {...form.field('remember')}
             data={[
-              { value: 'app', label: 'Only here' },
+              { value: 'app', label: 'Swarmdeck only' },
               { value: 'user', label: '~/.ssh/known_hosts' },
             ]}
           />
         }
       >
         <p className={`${dialog.intro} ${classes.intro}`}>
-          This machine has not met{' '}
+          This computer has not connected to{' '}
           <b>
             {host}:{port}
           </b>{' '}
-          {gate === undefined ? '' : `behind ${gate} `}before. Compare its key once, from a source you trust;
-          from then on any other key is refused.
+          {gate === undefined ? '' : `behind ${gate} `}before. Compare its key with a source that you trust.
+          After that, Swarmdeck rejects any other key.
         </p>
         <div className={classes.key}>
           <div className={classes.keyHead}>
@@ -94,11 +94,12 @@ export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstC
         <div className={classes.how}>
           <h3>How to compare</h3>
           <p className={dialog.intro}>
-            On the server&apos;s own console, or in what your provider shows at creation:
+            Run this on the server&apos;s console, or use the fingerprint that your provider showed at
+            creation:
           </p>
           <CommandLine commands={`ssh-keygen -lf ${keyFile(keyType)}`} label="Command to compare" />
         </div>
-        <TextInput label="Paste what it printed" {...form.text('pasted')} {...monoText} data-autofocus />
+        <TextInput label="Paste the output" {...form.text('pasted')} {...monoText} data-autofocus />
         <div className={classes.verdict} role="status">
           <Verdict comparison={comparison} />
           {(comparison.outcome === 'empty' ||
@@ -119,23 +120,23 @@ function Verdict({ comparison }: { readonly comparison: Comparison }) {
     case 'agrees':
       return (
         <StatusWord status="ok" strong>
-          Same key: all 43 characters agree
+          The fingerprints match
         </StatusWord>
       )
     case 'differs':
       return (
         <StatusWord status="bad" strong>
-          Another key. Do not trust it: somebody may be in between.
+          The fingerprints do not match. Do not trust this key: someone may be intercepting the connection.
         </StatusWord>
       )
     case 'otherKind':
       return (
         <StatusWord status="warn">
-          That is the machine&apos;s {comparison.kind} key, another one; it proves nothing here.
+          That is the server&apos;s {comparison.kind} key. Paste the fingerprint for the key type shown above.
         </StatusWord>
       )
     case 'unreadable':
-      return <StatusWord status="warn">No whole SHA256 fingerprint is in it.</StatusWord>
+      return <StatusWord status="warn">The text contains no complete SHA256 fingerprint.</StatusWord>
   }
   return null
 }

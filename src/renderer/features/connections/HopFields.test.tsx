@@ -1,4 +1,3 @@
-// An address goes into its fields while it is typed or pasted.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
@@ -22,7 +21,7 @@ it.each([
       await userEvent.paste('ssh root@10.0.0.1 -p 2222')
     },
   ],
-])('%s', async (_, give) => {
+])('splits a %s address into its fields', async (_, give) => {
   drawCluster(<Fields />)
   await give()
   const [host, port, login] = values()

@@ -1,4 +1,4 @@
-// One machine on the way in the address form: where it is and how to log in.
+// Address and authentication fields for one SSH hop: the target or a jump host.
 import { PasswordInput, Select, TextInput } from '@mantine/core'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { spreadHop, type AuthKind, type HopForm } from './connectionForm.ts'
@@ -9,14 +9,14 @@ export interface HopFieldsProps {
   readonly hop: HopForm
   readonly onChange: (hop: HopForm) => void
   readonly errors: FieldErrors
-  /** `target` or `jump.0`: where its errors stand. */
+  /** Prefix of this hop's keys in `errors`, such as `target` or `jump.0`. */
   readonly path: string
-  /** Whether a secret of this connection is known already, so that an empty field keeps it. */
+  /** Whether a secret is already saved. An empty field then keeps it. */
   readonly secretKnown: boolean
   readonly autoFocus?: boolean
-  /** False where the login is for several machines: there is no host to name. */
+  /** Set to false for credentials shared by several hosts. */
   readonly withHost?: boolean
-  /** Takes the jump hosts of a pasted ssh command. Left out where there is no place for them. */
+  /** Receives the jump hosts from a pasted ssh command. Omit if the form does not support them. */
   readonly onJump?: (jump: readonly HopForm[], hop: HopForm) => void
 }
 
@@ -25,7 +25,7 @@ const authWords: readonly { readonly value: AuthKind; readonly label: string }[]
   { value: 'agent', label: 'SSH agent only' },
   { value: 'key', label: 'Private key file' },
   { value: 'password', label: 'Password' },
-  { value: 'interactive', label: 'Questions of the server (one-time codes)' },
+  { value: 'interactive', label: 'Keyboard-interactive (one-time codes)' },
 ]
 
 export function HopFields({
@@ -40,7 +40,7 @@ export function HopFields({
 }: HopFieldsProps) {
   const error = (field: string) => errors[`${path}.${field}`]
   const set = (part: Partial<HopForm>) => onChange({ ...hop, ...part })
-  /** `root@10.0.0.1:2222` and `ssh …` go into the fields they belong to. */
+  /** Splits input such as `root@10.0.0.1:2222` or `ssh …` into the matching fields. */
   const setAddress = (host: string) => {
     const typed = { ...hop, host }
     const spread = spreadHop(typed)
@@ -54,7 +54,7 @@ export function HopFields({
     const [, user, rest] = /^([^\s@:/\\]+)@(\S+)$/.exec(host) ?? []
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
-  /** Fields may come and go with the login: nothing may move under a pointer that is about to click. */
+  /** Does not change the user on blur, because that can add or remove fields just as the user clicks. */
   const leaveHost = () => {
     const spread = spreadHop(hop)
     if (spread.hop !== hop && spread.hop.user === hop.user && spread.jump.length === 0) onChange(spread.hop)
@@ -113,13 +113,13 @@ export function HopFields({
       )}
       {(hop.auth === 'key' || hop.auth === 'password') && (
         <PasswordInput
-          label={hop.auth === 'key' ? 'Passphrase, where the key has one' : 'Password'}
+          label={hop.auth === 'key' ? 'Passphrase (if the key has one)' : 'Password'}
           placeholder={secretKnown ? 'Leave empty to keep the saved one' : ''}
           value={hop.secret}
           onChange={(event) => set({ secret: event.currentTarget.value })}
           error={error('secret')}
           autoComplete="off"
-          visibilityToggleButtonProps={{ 'aria-label': 'Show it' }}
+          visibilityToggleButtonProps={{ 'aria-label': 'Show secret' }}
         />
       )}
     </>

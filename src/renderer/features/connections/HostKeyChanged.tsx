@@ -1,4 +1,4 @@
-// A changed host key: what is known, what to find out, and no button around it. Only who edits known_hosts by hand goes on.
+// Warns about a changed host key. There is deliberately no override; the user must edit known_hosts manually.
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -34,18 +34,18 @@ export function HostKeyChanged({ connection, error, hostKey, onRetry }: HostKeyC
           <p>{error.message}</p>
           <FactList
             facts={[
-              { label: 'Machine', value: <code>{`${host}:${port}`}</code> },
-              { label: `It shows now (${keyKind(keyType)})`, value: <code>{fingerprint}</code> },
+              { label: 'Host', value: <code>{`${host}:${port}`}</code> },
+              { label: `New key (${keyKind(keyType)})`, value: <code>{fingerprint}</code> },
               {
-                label: 'On record in',
+                label: 'Old key stored in',
                 value:
                   places.length === 0 ? 'the settings of this connection' : <code>{places.join(', ')}</code>,
               },
             ]}
           />
           <p>
-            Swarmdeck does not connect until this is cleared up. Ask whoever runs the machine whether it was
-            reinstalled, and compare on its own console:
+            Swarmdeck will not connect until this is resolved. Ask the server’s administrator whether it was
+            reinstalled, and check the key on its console:
           </p>
           <CommandLine commands={`ssh-keygen -lf ${keyFile(keyType)}`} label="Command to compare" />
           <p>{error.hint}</p>

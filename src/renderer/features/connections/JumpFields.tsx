@@ -1,4 +1,4 @@
-// The jump hosts on the way, in order: each with its own login.
+// The list of jump hosts, in order, each with its own credentials.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { AddButton } from '../../ui/AddButton.tsx'
@@ -10,7 +10,7 @@ import dialog from './Dialog.module.css'
 export interface JumpFieldsProps {
   readonly jump: readonly HopForm[]
   readonly onChange: (jump: readonly HopForm[]) => void
-  /** By path, as in `jump.0.host`. */
+  /** Keyed by path, such as `jump.0.host`. */
   readonly errors: FieldErrors
   readonly secretKnown: boolean
 }

@@ -1,4 +1,4 @@
-// The file of a private key: typed, or chosen from those of this account.
+// A path field that suggests the user's existing private keys.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { keyFilesQuery } from '../../api/queries.ts'

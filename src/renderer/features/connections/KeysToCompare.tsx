@@ -1,4 +1,4 @@
-// Several host keys at once: each with its fingerprint; what the machines printed is pasted, and every line that agrees shows.
+// Verifies several host keys at once by matching them against pasted ssh-keygen output.
 import { Checkbox, Textarea } from '@mantine/core'
 import { useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
@@ -11,13 +11,13 @@ import classes from './KeysToCompare.module.css'
 
 export interface KeyToCompare {
   readonly key: HostKeyDetails
-  /** The machine's name, or how many are behind it; empty where the address says it all. */
+  /** The host's name, or the number of hosts behind it. Empty if the address is enough. */
   readonly of: string
 }
 
 export interface KeyComparison {
   readonly keys: readonly KeyToCompare[]
-  /** Those that agree with what was pasted, or that the user compared. */
+  /** Keys that match the pasted text or that the user confirmed. */
   readonly trusted: readonly KeyToCompare[]
   readonly agrees: (each: KeyToCompare) => boolean
   readonly pasted: string
@@ -30,7 +30,7 @@ const placeOf = ({ key }: KeyToCompare): string => `${key.host} ${key.port} ${ke
 
 export function useKeyComparison(keys: readonly KeyToCompare[]): KeyComparison {
   const [pasted, paste] = useState('')
-  // A key that appears later was compared by nobody.
+  // Tracked per key, so that the checkbox does not cover keys that appear later.
   const [compared, setCompared] = useState<ReadonlySet<string>>(new Set())
   const agrees = ({ key }: KeyToCompare): boolean =>
     compareFingerprint(key.fingerprint, key.keyType, pasted).outcome === 'agrees'
@@ -66,7 +66,7 @@ export function KeysToCompare({ comparison }: { readonly comparison: KeyComparis
           className={classes.table}
           columns={[
             {
-              label: 'Machine',
+              label: 'Host',
               isRowHeader: true,
               render: (each) => (
                 <>
@@ -75,7 +75,7 @@ export function KeysToCompare({ comparison }: { readonly comparison: KeyComparis
                 </>
               ),
             },
-            { label: 'Kind', render: (each) => keyKind(each.key.keyType) },
+            { label: 'Type', render: (each) => keyKind(each.key.keyType) },
             {
               label: 'Fingerprint',
               className: classes.fingerprint,
@@ -89,10 +89,10 @@ export function KeysToCompare({ comparison }: { readonly comparison: KeyComparis
                 pasted.trim() !== '' &&
                 (agrees(each) ? (
                   <StatusWord status="ok" strong>
-                    Agrees
+                    Matches
                   </StatusWord>
                 ) : (
-                  <StatusWord status="idle">Not in it</StatusWord>
+                  <StatusWord status="idle">Not found</StatusWord>
                 )),
             },
           ]}
@@ -103,7 +103,7 @@ export function KeysToCompare({ comparison }: { readonly comparison: KeyComparis
         label="Command to compare"
       />
       <Textarea
-        label="Paste what they printed, all of it"
+        label="Paste the output from all servers"
         value={pasted}
         onChange={(event) => paste(event.currentTarget.value)}
         rows={4}

@@ -1,12 +1,11 @@
-// The buttons that help a link that failed: compare its key, enter its secret, try now, edit it. A changed or revoked
-// host key has none that goes around it.
+// Buttons that fix a failed connection: verify the key, enter a secret, retry or edit. None of them bypasses a
+// changed or revoked host key.
 import { Button } from '@mantine/core'
 import type { AppErrorData, ErrorCode } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { useConnectionDialogs } from './connectionDialogsContext.ts'
 import { hopOf, needsKey } from './hostKeyDetails.ts'
 
-/** Where a secret is missing. */
 export const aboutSecret: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.passphraseNeeded',
   'ssh.secretNeeded',
@@ -19,14 +18,14 @@ export interface LinkRemedyProps {
   readonly withEdit?: boolean
 }
 
-/** What helps, as the words of its button and what it does. */
+/** Picks the most useful action for the error. */
 export function useLinkRemedy({ connection, error, onRetry }: LinkRemedyProps): {
   readonly label: string
   readonly run: () => void
 } {
   const dialogs = useConnectionDialogs()
   if (error.code === 'ssh.hostKeyUnknown')
-    return { label: 'Compare its key…', run: () => dialogs.meet(connection.id) }
+    return { label: 'Verify host key…', run: () => dialogs.meet(connection.id) }
   if (aboutSecret.has(error.code)) {
     const what = error.code === 'ssh.passphraseNeeded' ? 'passphrase' : 'password'
     return { label: `Enter the ${what}…`, run: () => dialogs.askSecret(connection.id) }

@@ -1,4 +1,4 @@
-// What a server asks before it lets somebody in, as fields.
+// Input fields for keyboard-interactive SSH prompts.
 import { PasswordInput, TextInput } from '@mantine/core'
 import type { KeyboardEvent } from 'react'
 import type { ServerQuestion } from '../../../shared/model/connection.ts'
@@ -8,7 +8,7 @@ export interface QuestionFieldsProps {
   readonly answers: readonly string[]
   readonly onChange: (answers: readonly string[]) => void
   readonly autoFocus?: boolean
-  /** For fields that stand in the form of something else. */
+  /** Handles Enter instead of submitting the surrounding form. */
   readonly onEnter?: () => void
 }
 

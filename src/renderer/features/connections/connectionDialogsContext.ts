@@ -1,21 +1,19 @@
-// What any part of the page may ask of the dialogs about connections.
 import { createContext, useContext } from 'react'
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection, FoundPlace } from '../../../shared/model/connection.ts'
 
 export interface ConnectionDialogActions {
-  /** The address form, empty or filled from a found place. */
+  /** Opens the connection form, optionally prefilled. */
   add(place?: FoundPlace): void
-  /** The address form of a saved connection, filled from another place where one is given. */
+  /** Opens the form for a saved connection, optionally prefilled with another endpoint. */
   edit(connection: Connection, place?: FoundPlace): void
   remove(connection: Connection): void
-  /** First contact: compare and trust the host key that the link waits for. */
   meet(connectionId: string): void
-  /** The key to log in with, where the server hung up before the right one came. */
+  /** For servers that disconnect before the right private key is tried. */
   askKey(connectionId: string): void
-  /** The password or passphrase that the link waits for. */
+  /** Prompts for the missing password or passphrase. */
   askSecret(connectionId: string): void
-  /** The same for several, one after the other. */
+  /** Prompts for each connection in turn. */
   askSecrets(connectionIds: readonly string[]): void
 }
 
@@ -23,6 +21,6 @@ export const ConnectionDialogsContext = createContext<ConnectionDialogActions | 
 
 export function useConnectionDialogs(): ConnectionDialogActions {
   const dialogs = useContext(ConnectionDialogsContext)
-  if (!dialogs) throw new AppError('internal', 'A part of the page was drawn outside ConnectionDialogs.')
+  if (!dialogs) throw new AppError('internal', 'useConnectionDialogs was called outside ConnectionDialogs.')
   return dialogs
 }

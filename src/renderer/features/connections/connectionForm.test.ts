@@ -1,4 +1,3 @@
-// The address form says at the field what is wrong, and means exactly what was typed.
 import { describe, expect, test } from 'vitest'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import { emptyForm, emptyHop, fieldOf, formOf, readForm, type ConnectionForm } from './connectionForm.ts'
@@ -15,7 +14,7 @@ const errorsOf = (form: ConnectionForm) => {
 }
 
 describe('an ssh address', () => {
-  test('reads as typed', () => {
+  test('is converted to a draft', () => {
     expect(readForm(ssh())).toEqual({
       draft: {
         name: 'prod',
@@ -33,50 +32,53 @@ describe('an ssh address', () => {
     })
   })
 
-  test('takes the host as its name where none is typed', () => {
+  test('uses the host as the default name', () => {
     expect(readForm(ssh({ name: ' ' }))).toMatchObject({ draft: { name: '10.20.0.11' } })
   })
 
-  test.each(['', '22x', '0', '65536', '1e3', '-1', '2.5'])('refuses the port %j at its field', (port) => {
-    expect(Object.keys(errorsOf(ssh({ target: { ...ssh().target, port } })))).toEqual(['target.port'])
-  })
+  test.each(['', '22x', '0', '65536', '1e3', '-1', '2.5'])(
+    'rejects the port %j with a field error',
+    (port) => {
+      expect(Object.keys(errorsOf(ssh({ target: { ...ssh().target, port } })))).toEqual(['target.port'])
+    },
+  )
 
   test.each([
     ['deploy@node1:2222', {}],
     ['ssh deploy@node1 -p 2222', {}],
     ['ssh -i ~/k deploy@node1 -p 2222', { auth: { kind: 'key', path: '~/k', passphrase: null } }],
     ['ssh -J ops@gate deploy@node1 -p 2222', { jump: [{ host: 'gate', port: 22, user: 'ops' }] }],
-  ])('takes %s apart', (host, more) => {
+  ])('splits %s into fields', (host, more) => {
     expect(readForm(ssh({ name: '', target: { ...emptyHop(), host } }))).toMatchObject({
       draft: { name: 'node1', endpoint: { host: 'node1', port: 2222, user: 'deploy', ...more } },
     })
   })
 
-  test('refuses what is no host, and a missing login', () => {
+  test('rejects an invalid host and a missing user', () => {
     expect(errorsOf(ssh({ target: { ...emptyHop(), host: 'deploy@node1/etc' } }))).toEqual({
       'target.host': 'A host name holds letters, digits, dots and hyphens only; no path.',
       'target.user': 'Enter the login.',
     })
   })
 
-  test('asks for the file of a key', () => {
+  test('requires a key file for key authentication', () => {
     expect(errorsOf(ssh({ target: { ...ssh().target, auth: 'key' } }))).toEqual({
       'target.keyPath': 'Choose a private key file.',
     })
   })
 
-  test('an empty secret means the saved one stays, a typed one is sent', () => {
+  test('sends an entered secret, and null to keep the saved one', () => {
     const auth = (secret: string) => readForm(ssh({ target: { ...ssh().target, auth: 'password', secret } }))
     expect(auth('')).toMatchObject({ draft: { endpoint: { auth: { kind: 'password', password: null } } } })
     expect(auth('s3cret')).toMatchObject({ draft: { endpoint: { auth: { password: 's3cret' } } } })
   })
 
-  test('names the jump host that is wrong', () => {
+  test('reports errors on the right jump host', () => {
     const jump = [{ ...emptyHop(), host: 'bastion', user: 'ops' }, emptyHop()]
     expect(Object.keys(errorsOf(ssh({ jump })))).toEqual(['jump.1.host', 'jump.1.user'])
   })
 
-  test('keeps the pinned key of a machine that stays, and drops it for another', () => {
+  test('keeps the pinned key only if the host is unchanged', () => {
     const hostKey = 'SHA256:q7Vn0c3MTz9LxR4aYw2Ke8HdPf6UjB1sGoN5mEi7Ck4'
     const kept: Endpoint = {
       kind: 'ssh',
@@ -94,7 +96,7 @@ describe('an ssh address', () => {
   })
 })
 
-test('a TLS address needs a CA, and a certificate and its key only together', () => {
+test('a TLS address needs a CA, and either both or neither of certificate and key', () => {
   const missing = (files: Partial<ConnectionForm>) =>
     Object.keys(errorsOf({ ...emptyForm(), kind: 'tls', tlsHost: 'node1', ...files }))
   expect(missing({})).toEqual(['ca'])
@@ -103,12 +105,12 @@ test('a TLS address needs a CA, and a certificate and its key only together', ()
   expect(missing({ ca: 'ca.pem', certKey: 'key.pem' })).toEqual(['cert'])
 })
 
-test('a TLS address takes DOCKER_HOST as it is', () => {
+test('a TLS address accepts a DOCKER_HOST value', () => {
   const form = { ...emptyForm(), kind: 'tls' as const, tlsHost: 'tcp://node1:2377', ca: 'ca.pem' }
   expect(readForm(form)).toMatchObject({ draft: { endpoint: { host: 'node1', port: 2377 } } })
 })
 
-test('a password for sudo goes with the address, on this machine too; an empty one is left out', () => {
+test('includes a sudo password for SSH and local endpoints unless it is empty', () => {
   const endpointOf = (form: ConnectionForm) => {
     const read = readForm(form)
     return 'draft' in read ? read.draft.endpoint : null
@@ -120,9 +122,9 @@ test('a password for sudo goes with the address, on this machine too; an empty o
   expect(endpointOf(ssh({ kind: 'local' }))).toEqual({ kind: 'local', socket: '/var/run/docker.sock' })
 })
 
-test('what is saved comes back into the form without its secret', () => {
+test('loads a saved connection into the form without its secret', () => {
   const saved = readForm(ssh({ jump: [{ ...emptyHop(), host: 'bastion', user: 'ops', auth: 'agent' }] }))
-  if (!('draft' in saved)) throw new Error('a valid form')
+  if (!('draft' in saved)) throw new Error('expected a valid form')
   const form = formOf(saved.draft)
   expect(form).toMatchObject({
     kind: 'ssh',
@@ -132,7 +134,7 @@ test('what is saved comes back into the form without its secret', () => {
   expect(readForm(form)).toEqual(saved)
 })
 
-test('an error that the program names finds its field', () => {
+test('maps error paths to form fields', () => {
   expect(fieldOf('ssh', ['endpoint', 'jump', '0', 'auth', 'path'])).toBe('jump.0.keyPath')
   expect(fieldOf('tls', ['endpoint', 'key'])).toBe('certKey')
   expect(fieldOf('ssh', ['name'])).toBe('name')

@@ -1,4 +1,4 @@
-// The address form: what the user typed, what it means as a connection, and which field is wrong. Pure.
+// Converts between the connection form and a connection draft, and maps errors to fields.
 import { assertNever } from '../../../shared/errors.ts'
 import { parseAddress, parseTarget, type ParsedHop } from '../../../shared/network/sshAddress.ts'
 import {
@@ -11,16 +11,16 @@ import type { FieldErrors } from '../../ui/form/validation.ts'
 
 export type AuthKind = 'auto' | 'agent' | 'key' | 'password' | 'interactive'
 
-/** One machine on the way, as typed. */
+/** The form values for one SSH hop: the target or a jump host. */
 export interface HopForm {
   readonly host: string
   readonly port: string
   readonly user: string
   readonly auth: AuthKind
   readonly keyPath: string
-  /** The password, or the passphrase of the key; empty keeps what is saved. */
+  /** The password or key passphrase. Empty keeps the saved one. */
   readonly secret: string
-  /** Only for the form's list. */
+  /** React list key. */
   readonly key: string
 }
 
@@ -30,9 +30,8 @@ export interface ConnectionForm {
   readonly kind: 'ssh' | 'local' | 'tls'
   readonly target: HopForm
   readonly jump: readonly HopForm[]
-  /** Where it is not the login's own; empty keeps what is saved. */
+  /** Needed only if it differs from the login password. Empty keeps the saved one. */
   readonly sudoPassword: string
-  /** The engine's socket on the far machine. */
   readonly remoteSocket: string
   readonly localSocket: string
   readonly tlsHost: string
@@ -75,12 +74,12 @@ interface SpreadHop {
   readonly jump: readonly HopForm[]
 }
 
-/** Puts what the host field holds besides the host where it belongs: `root@10.0.0.1:2222`, or a whole ssh command. */
+/** Splits a host field such as `root@10.0.0.1:2222`, or a whole ssh command, into separate fields. */
 export function spreadHop(hop: HopForm): SpreadHop {
   const read = /[@:\s]/.test(hop.host.trim()) ? parseAddress(hop.host) : null
   if (read === null || typeof read === 'string') return { hop, jump: [] }
   const { host, user, port, keyPath } = read
-  // An IPv6 address is only that.
+  // A bare IPv6 address contains colons but has nothing to split.
   if (host === hop.host && user === null && port === null && keyPath === null) return { hop, jump: [] }
   const key = read.keyPath === null ? {} : ({ auth: 'key', keyPath: read.keyPath, secret: '' } as const)
   return { hop: { ...hop, ...addressOf(read, hop), ...key }, jump: read.jump.map(jumpOf) }
@@ -100,7 +99,7 @@ const addressOf = (
   port: port === null ? before.port : String(port),
 })
 
-/** Logs in with this key at one machine on the way (0 the target, 1… the jump hosts); null where the form does not name it. */
+/** Switches a hop to key authentication. Hop 0 is the target; jump hosts start at 1. Null if there is no such hop. */
 export function withKey(
   form: ConnectionForm,
   hop: number,
@@ -113,14 +112,14 @@ export function withKey(
   return { form: { ...form, jump }, field: `jump.${hop - 1}.keyPath` }
 }
 
-/** The same for an engine on TCP: `10.0.0.1:2376`, or `tcp://…` as in DOCKER_HOST. */
+/** Splits `10.0.0.1:2376`, or a DOCKER_HOST value such as `tcp://…`, into host and port. */
 export function spreadTls({ tlsHost, tlsPort }: ConnectionForm): Pick<ConnectionForm, 'tlsHost' | 'tlsPort'> {
   const read = parseTarget(tlsHost.trim().replace(/^(?:tcp|https):\/\//i, ''))
   if (typeof read === 'string' || read.user !== null) return { tlsHost, tlsPort }
   return { tlsHost: read.host, tlsPort: read.port === null ? tlsPort : String(read.port) }
 }
 
-/** The form as it reads once the user has left its fields. */
+/** Expands all address fields, as if the user had tabbed through them. */
 export function spreadForm(form: ConnectionForm): ConnectionForm {
   if (form.kind === 'tls') return { ...form, ...spreadTls(form) }
   if (form.kind !== 'ssh') return form
@@ -129,7 +128,7 @@ export function spreadForm(form: ConnectionForm): ConnectionForm {
   return { ...form, target: target.hop, jump: [...jump, ...target.jump] }
 }
 
-/** A saved connection or a found place in the form, to be changed. Secrets never come back: their fields are empty. */
+/** Secret fields start empty, because saved secrets are never sent to the renderer. */
 export function formOf(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>): ConnectionForm {
   const base: ConnectionForm = { ...emptyForm(), name: saved.name, readOnly: saved.readOnly }
   const { endpoint } = saved
@@ -161,8 +160,8 @@ export function formOf(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>
 }
 
 /**
- * The connection that the form describes, or the errors by field. `kept` is the endpoint being changed: pinned host keys
- * of hops that stay the same machine are carried over.
+ * Returns the connection draft or the field errors. When editing, pinned host keys are copied from `existing`
+ * for hops whose host and port are unchanged.
  */
 export function readForm(
   typed: ConnectionForm,
@@ -182,7 +181,7 @@ export function readForm(
   return { errors }
 }
 
-/** Where an error that main names (`endpoint.jump.0.host`) stands in the form. */
+/** Maps an error path such as `endpoint.jump.0.host` to a form field. */
 export function fieldOf(kind: ConnectionForm['kind'], path: readonly string[]): string {
   const [root, ...rest] = path
   if (root !== 'endpoint') return root ?? 'name'
@@ -193,10 +192,10 @@ export function fieldOf(kind: ConnectionForm['kind'], path: readonly string[]): 
   return `target.${hopField(rest)}`
 }
 
-/** The name used where none is typed: the host, or what it is. */
+/** The default name if the user enters none. */
 export function suggestedName(form: ConnectionForm): string {
   if (form.kind === 'ssh') return form.target.host.trim()
-  return form.kind === 'tls' ? form.tlsHost.trim() : 'This machine'
+  return form.kind === 'tls' ? form.tlsHost.trim() : 'This computer'
 }
 
 const tlsFields: Readonly<Record<string, string>> = {
@@ -262,7 +261,7 @@ function authOf(hop: HopForm): unknown {
   return assertNever(hop.auth)
 }
 
-/** Digits only: `22x`, `1e3` and the empty field are no port. */
+/** Accepts only digits, so `22x`, `1e3` and an empty field give NaN. */
 const portOf = (text: string): number => (/^\d+$/.test(text.trim()) ? Number(text.trim()) : Number.NaN)
 
 function hopForm(hop: {

@@ -1,22 +1,22 @@
-// Comparing a host key by eye and by paste. Pure.
+// Formats and compares SSH host key fingerprints.
 
-/** What was pasted, held against the key that the server showed. */
+/** The result of comparing pasted text with the key that the server presented. */
 export type Comparison =
   | { readonly outcome: 'empty' }
-  /** Nothing in it reads as a fingerprint. */
+  /** The text contains no fingerprint. */
   | { readonly outcome: 'unreadable' }
   | { readonly outcome: 'agrees' }
-  /** It is another key of the same kind, or of no named kind: somebody may be in between. */
+  /** A different key of the same or an unstated type, which may indicate a man-in-the-middle attack. */
   | { readonly outcome: 'differs'; readonly pasted: string }
-  /** The line names another algorithm: it is another key of the same machine and proves nothing. */
+  /** A key of another type, which neither confirms nor contradicts this one. */
   | { readonly outcome: 'otherKind'; readonly kind: string }
 
-/** The 43 characters of a `SHA256:` fingerprint in groups of four, to read aloud. */
+/** Splits the 43 characters of a SHA256 fingerprint into groups of four for easier reading. */
 export function fingerprintGroups(fingerprint: string): readonly string[] {
   return bare(fingerprint).match(/.{1,4}/g) ?? []
 }
 
-/** `ED25519` for `ssh-ed25519`: the word ssh-keygen prints. */
+/** The type as ssh-keygen prints it, such as `ED25519` for `ssh-ed25519`. */
 export function keyKind(algorithm: string): string {
   if (algorithm.includes('ed25519')) return 'ED25519'
   if (algorithm.includes('ecdsa')) return 'ECDSA'
@@ -24,14 +24,12 @@ export function keyKind(algorithm: string): string {
   return algorithm.toUpperCase()
 }
 
-/** The file on the server that holds the public half, as sshd names it by default. */
+/** The default path of the public host key on the server. */
 export function keyFile(algorithm: string): string {
   return `/etc/ssh/ssh_host_${keyKind(algorithm).toLowerCase()}_key.pub`
 }
 
-/**
- * Looks for the shown fingerprint in what `ssh-keygen -lf` printed: one line or several, in words around it or bare.
- */
+/** Accepts one or more lines of `ssh-keygen -lf` output, or a bare fingerprint. */
 export function compareFingerprint(fingerprint: string, algorithm: string, pasted: string): Comparison {
   const text = pasted.trim()
   if (text === '') return { outcome: 'empty' }

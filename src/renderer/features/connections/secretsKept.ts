@@ -1,13 +1,12 @@
-// Says whether passwords, tokens and webhook addresses survive the end of the program.
+// Tells the user whether passwords, tokens and webhook URLs are saved across restarts.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
 
-/** One sentence for where a secret is typed; empty while it is not known. */
+/** A note to show next to a secret field. Empty while loading. */
 export const useSecretsKept = (): string =>
   secretsKept(useQuery(appInfoQuery(useClient())).data?.secrets ?? null)
 
-/** One sentence; empty while it is not known. */
 export function secretsKept(
   secrets: { readonly persistent: boolean; readonly reason: string | null } | null,
 ): string {

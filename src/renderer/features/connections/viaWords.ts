@@ -1,7 +1,5 @@
-// What a link rests on, in words.
 import type { LinkVia } from '../../../shared/model/connection.ts'
 
-/** As in `through a forwarded socket`. */
 export const viaWords: Readonly<Record<LinkVia, string>> = {
   socket: 'through the socket',
   tls: 'over TLS',
@@ -11,8 +9,8 @@ export const viaWords: Readonly<Record<LinkVia, string>> = {
   demo: 'in the demo',
 }
 
-/** The ways that are a second choice, and so worth a word beside the address. */
+/** Fallbacks are unusual enough to be shown next to the address. */
 const detours: ReadonlySet<LinkVia> = new Set<LinkVia>(['ssh-dial-stdio', 'ssh-sudo-dial-stdio'])
 
-/** null for the usual way. */
+/** Returns null for a regular transport. */
 export const detourWords = (via: LinkVia): string | null => (detours.has(via) ? viaWords[via] : null)

@@ -1,4 +1,4 @@
-// Opens a port of a service's task on this machine, and leads there.
+// Forwards a task's port to this computer and offers to open it in the browser.
 import { Autocomplete, Button, Select, TextInput } from '@mantine/core'
 import { IconExternalLink } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -20,7 +20,7 @@ import classes from './Forwards.module.css'
 interface Wish {
   readonly connectionId: string
   readonly service: Pick<Service, 'name' | 'ports'>
-  /** Those that run. */
+  /** Running tasks only. */
   readonly tasks: readonly Task[]
   /** The container port to preselect. */
   readonly target?: number
@@ -32,7 +32,7 @@ export function openPortDialog(wish: Wish): void {
   ))
 }
 
-/** A port on 127.0.0.1 of the always-on host is of no use to a browser here. */
+/** A browser on this computer cannot reach a port on the always-on host's 127.0.0.1. */
 function OnThisComputer(props: Wish & { readonly onClose: () => void }) {
   const host = useShownHost()
   const show = useShow()
@@ -81,7 +81,7 @@ function OpenPort({
   if (opened !== null) return <Opened forward={opened} onClose={onClose} />
   return (
     <ConfirmForm
-      intro="Its port opens on 127.0.0.1 of the machine that Swarmdeck runs on, through the link to its node."
+      intro="Forwards a container port to 127.0.0.1 on the computer that runs Swarmdeck, through the connection to the task’s node."
       confirm="Open port"
       hasField
       waiting={!isPortNumber(port) || !isLocalPort || task === ''}
@@ -106,7 +106,7 @@ function OpenPort({
         filter={({ options }) => options}
       />
       <TextInput
-        label="Port on this machine"
+        label="Port on this computer"
         placeholder={
           isPortNumber(port) && Number(port) >= 1024 ? `${port}, or another if it is in use` : 'Any free port'
         }

@@ -1,4 +1,4 @@
-// The ports that are open on this machine, in the bar at the bottom.
+// Lists the forwarded ports in the bottom bar.
 import { ActionIcon } from '@mantine/core'
 import { IconPlugConnected, IconX } from '@tabler/icons-react'
 import { useEffect, useState } from 'react'

@@ -1,4 +1,4 @@
-// A line above the page that says what holds for all of it.
+// A status message above the page.
 import type { ReactNode } from 'react'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Status } from '../../ui/status.ts'
@@ -7,7 +7,7 @@ import classes from './Banner.module.css'
 export interface BannerProps {
   readonly status: Status
   readonly children: ReactNode
-  /** The cause, one line. */
+  /** The cause, shown on a single line. */
   readonly why?: string
   readonly actions?: ReactNode
 }
@@ -16,10 +16,10 @@ export function Banner({ status, children, why, actions }: BannerProps) {
   return (
     <div className={classes.banner} data-status={status} role="status">
       <StatusGlyph status={status} size={15} />
-      <div className={classes.words}>
+      <div className={classes.text}>
         {children}
         {why !== undefined && (
-          <span className={classes.why} title={why}>
+          <span className={classes.detail} title={why}>
             {why}
           </span>
         )}

@@ -1,4 +1,4 @@
-// The header of a cluster: which one it is, how it is reached, how the link stands.
+// Shows the current cluster's name, address and connection status.
 import { shallowEqual } from '@mantine/hooks'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { detourWords } from '../connections/viaWords.ts'
@@ -32,7 +32,7 @@ export function ClusterHeader() {
         {way}
       </span>
       <span className={classes.space} />
-      <SearchButton words="Find anything, or do anything" />
+      <SearchButton words="Search or run a command" />
       <AlertsBell />
     </header>
   )

@@ -1,9 +1,9 @@
-// The marks that stand beside a cluster's name wherever it is named.
+// Badges shown next to a cluster's name.
 import { IconFlask, IconLock, IconStack2 } from '@tabler/icons-react'
 import type { Connection } from '../../../shared/model/connection.ts'
 import classes from './Header.module.css'
 
-/** Nothing on a demo may be taken for a real cluster. */
+/** Keeps users from mistaking the demo for a real cluster. */
 export function DemoMark() {
   return (
     <span className={classes.mark} data-demo title="A simulated swarm: nothing real is read or changed">
@@ -23,11 +23,11 @@ export function ReadOnlyMark({ role }: Pick<Connection, 'role'>) {
   )
 }
 
-/** Nothing where the token is for all stacks. */
+/** Renders nothing if the token has access to all stacks. */
 export function StacksMark({ stacks }: Pick<Connection, 'stacks'>) {
   if (stacks === undefined) return null
   return (
-    <span className={classes.mark} title={`Lists and totals are of your stacks: ${stacks.join(', ')}`}>
+    <span className={classes.mark} title={`Lists and totals include only your stacks: ${stacks.join(', ')}`}>
       <IconStack2 size={13} stroke={1.8} aria-hidden />
       Your stacks
     </span>

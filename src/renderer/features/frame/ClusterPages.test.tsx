@@ -1,4 +1,3 @@
-// What stands in the place of a page while a cluster cannot be read.
 import { cleanup, screen } from '@testing-library/react'
 import { Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
@@ -68,31 +67,31 @@ function show(problem: ErrorCode | null, synced = true, nodes: ClusterPicture['n
   )
 }
 
-it('a trouble that may pass leaves the page in sight, with what it is and as of when', () => {
+it('keeps the page visible during a temporary error and shows the error', () => {
   show('timeout')
   expect(screen.getByText('the page')).toBeInTheDocument()
-  expect(screen.getByText('The cluster cannot be read now; it is tried again by itself.')).toBeInTheDocument()
+  expect(screen.getByText('Cannot read the cluster. Retrying automatically.')).toBeInTheDocument()
   expect(screen.getByText('The engine did not answer.')).toBeInTheDocument()
 })
 
-it('what the swarm says of itself takes the place of the page', () => {
+it('replaces the page for a swarm state error', () => {
   show('swarm.none')
   expect(screen.queryByText('the page')).toBeNull()
   expect(screen.getByRole('heading', { name: 'This engine is in no swarm' })).toBeInTheDocument()
 })
 
-it('so does any trouble before the first picture', () => {
+it('replaces the page for any error before the first snapshot', () => {
   show('timeout', false)
   expect(screen.queryByText('the page')).toBeNull()
   expect(screen.getByText('The engine did not answer.')).toBeInTheDocument()
 })
 
-it('a list that needs no tasks is shown while these are read, and other pages say what is read', () => {
+it('shows only the lists that need no tasks while tasks are loading', () => {
   show(null, false, [sampleNode()], address.services(connection().id))
   expect(screen.getByText('the page')).toBeInTheDocument()
-  expect(screen.getByText('Reading the tasks. Health and nodes follow.')).toBeInTheDocument()
+  expect(screen.getByText('Loading tasks. Health and nodes will appear shortly.')).toBeInTheDocument()
   cleanup()
   show(null, false, [sampleNode()], address.overview(connection().id))
   expect(screen.queryByText('the page')).toBeNull()
-  expect(screen.getByText('Reading the tasks. Health and nodes follow.')).toBeInTheDocument()
+  expect(screen.getByText('Loading tasks. Health and nodes will appear shortly.')).toBeInTheDocument()
 })

@@ -1,4 +1,4 @@
-// Decides what a page of a cluster shows: the page, live or old with a banner, or why there is none yet.
+// Renders a cluster page, with a banner if its data is stale, or explains why the page cannot be shown.
 import { useContext } from 'react'
 import { Outlet, useLocation } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -22,7 +22,7 @@ export function ClusterPages() {
   if (list !== null) return <ConnectionMissing />
   return (
     <div className={classes.gutter}>
-      <LoadingRows label="Reading your clusters" />
+      <LoadingRows label="Loading your clusters" />
     </div>
   )
 }
@@ -32,14 +32,14 @@ function Pages({ store }: { readonly store: ClusterStore }) {
   const { pathname } = useLocation()
   const wire = useWireState()
   const { connection, problem, synced, live } = picture
-  // Lists that need no tasks are shown before those of a large swarm are read.
+  // Tasks load slowly in a large swarm, so lists that do not need them are shown first.
   const isEarly = [address.services, address.stacks].some((of) => of(connection.id) === pathname)
   const pageTitle = clusterPageTitle(pathname, (id) => picture.nodesById.get(id)?.hostname)
   usePageTitle(`${pageTitle} · ${connection.name}${connection.demo ? ' (demo)' : ''}`)
   const scope = pathname === address.stacks(connection.id) ? null : 'of your stacks'
   const isAnswered = wire.state === 'open' && picture.link.state === 'connected'
   if (!mayOpen(connection, pathname)) return <BeyondStacks connection={connection} />
-  // What the swarm says of itself takes the page's place. Any other trouble may pass: the picture stays, marked as old.
+  // Swarm state errors replace the page. Other errors may be temporary, so the page stays and is marked as stale.
   if (problem !== null && isAnswered && (!synced || problem.code.startsWith('swarm.'))) {
     return <ClusterProblem problem={problem} connection={connection} onRetry={() => store.restart()} />
   }

@@ -1,4 +1,4 @@
-// The link is up, but there is no cluster to show: a worker, no swarm, locked, no quorum; or a trouble without a page.
+// Shown if Docker is connected but has no usable cluster: it is a worker, not in a swarm, locked or without quorum.
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -28,7 +28,7 @@ export function ClusterProblem({ problem, connection, onRetry }: ClusterProblemP
       return <LockedPage {...page} />
     case 'swarm.noQuorum':
       return <RecoveryView {...page} />
-    // Also a manager whose part in the swarm does not start: what is left of it may have to be restored.
+    // Includes a manager whose swarm component fails to start. Its state may have to be restored.
     case 'engine.failed':
       return <RecoveryView {...page} problem={problem} />
     default:
@@ -46,7 +46,7 @@ function OtherProblem({ problem, connection, onRetry }: ClusterProblemProps) {
           error={problem}
           title={`${connection.name} cannot be shown.`}
           onRetry={onRetry}
-          retryLabel="Read again"
+          retryLabel="Retry"
           action={
             connection.demo ? undefined : (
               <Button size="xs" variant="default" onClick={() => dialogs.edit(connection)}>

@@ -1,4 +1,4 @@
-// The name of the cluster at hand; opens the list of all.
+// Shows the current cluster's name and opens a menu of all clusters.
 import { Menu, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import { IconChevronDown, IconLayoutGrid, IconPlus } from '@tabler/icons-react'
@@ -10,7 +10,6 @@ import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts
 import { glanceStatus } from '../../../shared/model/connectionStatus.ts'
 import classes from './Header.module.css'
 
-/** From so many on, they can be filtered. */
 const many = 8
 
 export function ClusterSwitcher() {
@@ -45,7 +44,7 @@ export function ClusterSwitcher() {
             />
           )}
           <div className={classes.menuList}>
-            {shown.length === 0 && <p className={classes.menuEmpty}>No cluster has that in its name</p>}
+            {shown.length === 0 && <p className={classes.menuEmpty}>No matching clusters</p>}
             {shown.map(({ connection: each, glance }) => {
               const { status, word } = glanceStatus(glance)
               return (

@@ -1,4 +1,4 @@
-// The address names a cluster that is not saved here.
+// Shown if the URL refers to a cluster that is not saved.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -10,14 +10,14 @@ export function ConnectionMissing() {
     <div className={classes.centre}>
       <EmptyState
         isPage
-        title="This cluster is not saved here"
+        title="Cluster not found"
         action={
           <Button component={Link} to={address.welcome}>
             Show your clusters
           </Button>
         }
       >
-        The address names a connection that was removed, or that belongs to another Swarmdeck.
+        This link points to a connection that was removed or that belongs to another Swarmdeck installation.
       </EmptyState>
     </div>
   )

@@ -1,4 +1,4 @@
-// Says whose saved passwords were deleted at this start, because no keyring protected them.
+// Lists the saved passwords that were deleted at startup because no keyring protected them.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
 import { Banner } from './Banner.tsx'
 
-/** The program names them until it ends; whoever has read it need not see it on every page. */
+/** The backend reports them until it exits, so the dismissal is remembered for the session. */
 const readMark = 'swarmdeck.deletedPasswords'
 
 export function DeletedPasswords() {

@@ -1,4 +1,4 @@
-// The frame around every page: rail, header, sidebar of the cluster at hand, content, terminals, tray; and the palette.
+// The layout around every page: cluster rail, header, sidebar, terminals, operations tray and command palette.
 import { ModalsProvider } from '@mantine/modals'
 import { memo, useEffect, useRef } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
@@ -36,7 +36,7 @@ interface PartsProps {
   readonly isSetup: boolean
 }
 
-/** Not drawn again for another page, nor for each letter of a filter, which is part of the address. */
+/** Memoized, so that it does not rerender on every URL change, such as each keystroke in a filter. */
 const Parts = memo(function Parts({ connectionId, isSetup }: PartsProps) {
   const wire = useWireState()
   const host = useShownHost()
@@ -44,7 +44,7 @@ const Parts = memo(function Parts({ connectionId, isSetup }: PartsProps) {
     return <HostUnreached host={host} />
   if (wire.state === 'refused') return <TokenRefused error={wire.error} />
   return (
-    // Within the router, because dialogs hold links.
+    // Must be inside the router, because dialogs contain links.
     <ModalsProvider>
       <ConnectionDialogs>
         <div className={classes.frame}>
@@ -54,7 +54,7 @@ const Parts = memo(function Parts({ connectionId, isSetup }: PartsProps) {
           <HostBar />
           <Rail current={connectionId} />
           {isSetup ? (
-            // A set-up has a head and a footer of its own.
+            // The setup wizard has its own header and footer.
             <div className={classes.setup}>
               <Outlet />
             </div>
@@ -99,7 +99,7 @@ function Content() {
   const ref = usePlaceMemory()
   const { pathname } = useLocation()
   return (
-    // The address names the page that is asked for; this one the page that is drawn.
+    // The URL can change before the page renders. `data-page` identifies the page that is actually shown.
     <main id="content" className={classes.content} data-page={pathname}>
       <WireBanner />
       <OfflineBanner />
@@ -111,7 +111,7 @@ function Content() {
   )
 }
 
-/** A new page begins at its top, with the focus; going back finds the place and the row or link where one was. */
+/** Scrolls a new page to the top and focuses it. Going back restores the scroll position and the focus. */
 function usePlaceMemory() {
   const ref = useRef<HTMLDivElement>(null)
   const places = useRef(new Map<string, number>())
@@ -127,7 +127,7 @@ function usePlaceMemory() {
     const remember = () => void remembered.set(key, element.scrollTop)
     element.addEventListener('scroll', remember, { passive: true })
     return () => element.removeEventListener('scroll', remember)
-    // A change of the search alone (a filter) is the same page.
+    // A change to the query string alone, such as a filter, is not a new page.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [pathname])
   useEffect(() => {
@@ -141,7 +141,7 @@ function usePlaceMemory() {
     return () => element?.removeEventListener('focusin', remember)
   }, [key])
   useEffect(() => {
-    // What had the focus went with the page before; a link of the sidebar keeps it.
+    // Move the focus only if it was lost with the previous page. A sidebar link keeps it.
     if (document.activeElement !== document.body) return
     const place = kind === NavigationType.Pop ? focused.current.get(key) : undefined
     const before = place === undefined ? null : ref.current?.querySelector<HTMLElement>(place)
@@ -151,7 +151,7 @@ function usePlaceMemory() {
   return ref
 }
 
-/** Finds a row or a link again once its page is drawn anew. */
+/** Builds a selector that finds the same row or link after the page is rendered again. */
 function placeOf(element: Element): string | null {
   const row = element.closest<HTMLElement>('[data-row]')?.dataset['row']
   if (row !== undefined) return `[data-row="${CSS.escape(row)}"]`

@@ -1,19 +1,19 @@
-// Back and forward, as in a browser: the desktop window has no buttons of its own.
+// Back and forward buttons, because the desktop window has no browser toolbar.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconArrowLeft, IconArrowRight } from '@tabler/icons-react'
 import { useLocation, useNavigate } from 'react-router'
 import classes from './Header.module.css'
 
-/** The furthest place of this tab's history, so that Forward knows whether there is one. Survives a reload. */
+/** Stores the highest history index of this tab across reloads, to decide whether Forward is enabled. */
 const furthestKey = 'swarmdeck.furthest'
 
 export function HistoryButtons() {
   const navigate = useNavigate()
-  // Draws again with each page; the router counts pages in the history's state.
+  // Rerender on every navigation. The router stores the index in the history state.
   useLocation()
   const position = historyPosition()
   const furthest = Number(sessionStorage.getItem(furthestKey) ?? 0)
-  // An address typed by hand has no place of its own: what came before it can be gone back to all the same.
+  // A manually entered URL has no index, but there may still be earlier entries.
   const canGoBack = position === null ? window.history.length > 1 : position > 0
   const canGoForward = position !== null && position < furthest
   return (
@@ -32,7 +32,7 @@ export function HistoryButtons() {
   )
 }
 
-/** Remembers how far the history reaches: a push cuts off what was ahead, going back does not. */
+/** Records the end of the history. A push discards the forward entries; going back does not. */
 export function rememberPosition(isPush: boolean): void {
   const position = historyPosition()
   if (position === null) return
@@ -40,7 +40,7 @@ export function rememberPosition(isPush: boolean): void {
   if (isPush || position > furthest) sessionStorage.setItem(furthestKey, String(position))
 }
 
-/** The place of this page in the tab's history, as the router counts it; null where it did not open the page. */
+/** The router's history index. Null if the router did not open this page. */
 function historyPosition(): number | null {
   const state: unknown = window.history.state
   if (typeof state !== 'object' || state === null || !('idx' in state)) return null

@@ -1,4 +1,4 @@
-// Says that the picture of the cluster is old: as of when, why, and when the next try comes.
+// Warns that the cluster data is stale, with its age, the cause and the time of the next retry.
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Failover } from '../../../shared/model/connection.ts'
@@ -20,7 +20,7 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
   const wire = useWireState()
   const api = useApi()
   const { connection, link, live } = picture
-  // The line of the page to the program comes first: its own banner says that all is old.
+  // If the page has lost the backend, BackendLostBanner already covers this.
   if (wire.state !== 'open') return null
   const failover = link.state === 'connected' ? link.failover : undefined
   if (live && failover?.answers && failover.error !== null && needsReader(failover.error)) {
@@ -37,16 +37,16 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
           why={picture.problem.message}
           actions={<CopyButton text={errorReport(picture.problem)} label="Copy details" />}
         >
-          <b>The cluster cannot be read now; it is tried again by itself.</b> {asOf}
+          <b>Cannot read the cluster. Retrying automatically.</b> {asOf}
         </Banner>
       ) : (
         <Banner status="busy">
           {picture.synced ? (
             <>
-              <b>Reading the cluster again.</b> {asOf}
+              <b>Reloading the cluster.</b> {asOf}
             </>
           ) : (
-            <b>Reading the tasks. Health and nodes follow.</b>
+            <b>Loading tasks. Health and nodes will appear shortly.</b>
           )}
         </Banner>
       )
@@ -59,7 +59,7 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
     case 'asking':
       return (
         <Banner status="warn">
-          <b>{link.host} asks for an answer.</b> {asOf}
+          <b>{link.host} is waiting for your input.</b> {asOf}
         </Banner>
       )
     case 'idle':
@@ -81,7 +81,7 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
                 error={link.error}
                 onRetry={() => void api.client.connections.connect({ id: connection.id }).catch(tellFailure)}
               />
-              {/* A short cut heals by itself: the first tries are not worth another way. */}
+              {/* Brief outages usually resolve themselves, so offer other managers only after a few attempts. */}
               {(link.state === 'failed' || link.attempt > 2) && (
                 <OtherManagersButton connection={connection} />
               )}
@@ -89,11 +89,11 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
             </>
           }
         >
-          <b>{link.state === 'failed' ? 'The link is down.' : 'The link is being restored.'}</b> {asOf}
+          <b>{link.state === 'failed' ? 'The connection is down.' : 'Reconnecting.'}</b> {asOf}
           {link.nextTryAt !== null && (
             <span aria-live="off">
               {' '}
-              Next try <Countdown until={link.nextTryAt} />.
+              Retrying <Countdown until={link.nextTryAt} />.
             </span>
           )}
         </Banner>
@@ -102,10 +102,10 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
   return null
 }
 
-/** An engine that restarts needs nobody. */
+/** A restarting Docker daemon recovers without help. */
 const needsReader = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
-/** The saved manager answers, but only the user can make it work again (an unlock key, a promotion). */
+/** The saved manager responds, but the user has to fix it, for example by unlocking or promoting it. */
 function SavedManagerBanner({
   connectionId,
   failover: { from, to },
@@ -136,7 +136,7 @@ function AsOf({ at }: { readonly at: string | null }) {
   if (at === null) return null
   return (
     <>
-      What you see is as of {formatExact(at)} (<RelativeTime at={at} suffix="ago" />
+      Showing data from {formatExact(at)} (<RelativeTime at={at} suffix="ago" />
       ).
     </>
   )

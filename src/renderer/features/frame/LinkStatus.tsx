@@ -1,4 +1,4 @@
-// How the link to the cluster stands: a word, the latency, the time of the next try.
+// Shows the cluster connection's status, latency and next retry.
 import { useClusterSelect, useWireState } from '../../api/cluster.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { formatLatency } from '../connections/latency.ts'
@@ -10,11 +10,11 @@ import classes from './Header.module.css'
 export function LinkStatus() {
   const link = useClusterSelect((picture) => picture.link)
   const wire = useWireState()
-  // Without the program's own word about the link, nothing is known of it.
+  // The status comes from the backend, so it is unknown while the backend is unreachable.
   if (wire.state !== 'open') {
     return (
       <div className={classes.link} role="status">
-        <StatusWord status="busy">No word from Swarmdeck</StatusWord>
+        <StatusWord status="busy">Swarmdeck is not responding</StatusWord>
       </div>
     )
   }
@@ -28,7 +28,7 @@ export function LinkStatus() {
       )}
       {(link.state === 'reconnecting' || link.state === 'failed') && link.nextTryAt !== null && (
         <span className={classes.quiet} aria-live="off">
-          next try <Countdown until={link.nextTryAt} />
+          retrying <Countdown until={link.nextTryAt} />
         </span>
       )}
     </div>

@@ -1,6 +1,6 @@
-// The mark: three comb cells, one of them filled.
+// Three hexagons, one of them filled.
 
-/** Decorative; whoever uses it names the link around it. Takes the colour of the text. */
+/** Decorative, so the surrounding link needs its own label. Uses the current text color. */
 export function Logo({ size }: { readonly size: number }) {
   return (
     <svg

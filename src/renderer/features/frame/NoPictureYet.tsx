@@ -1,4 +1,4 @@
-// Before the first picture of a cluster: what is being tried, or why it cannot be had.
+// Shows connection progress or errors until the first cluster snapshot arrives.
 import type { ErrorCode } from '../../../shared/errors.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import type { ClusterPicture } from '../../api/cluster.ts'
@@ -28,16 +28,16 @@ export function NoPictureYet({ picture }: { readonly picture: ClusterPicture }) 
             title={`${connection.name} is not connected`}
             action={<ConnectButton connectionId={connection.id} />}
           >
-            Swarmdeck reads a cluster only while it is connected; nothing is kept from before.
+            Connect to see this cluster. Swarmdeck does not keep its state between connections.
           </EmptyState>
         </div>
       )
     case 'connecting':
       return <Waiting name={connection.name} label={link.step} />
     case 'asking':
-      return <Waiting name={connection.name} label={`${link.host} asks for an answer`} />
+      return <Waiting name={connection.name} label={`${link.host} is waiting for your input`} />
     case 'connected':
-      return <Waiting name={connection.name} label={`Reading ${connection.name}`} />
+      return <Waiting name={connection.name} label={`Loading ${connection.name}`} />
     case 'reconnecting':
     case 'failed':
       break
@@ -59,7 +59,7 @@ export function NoPictureYet({ picture }: { readonly picture: ClusterPicture }) 
         )}
         {link.nextTryAt !== null && (
           <p aria-live="off" style={{ color: 'var(--sd-text3)', marginTop: 8 }}>
-            Next try <Countdown until={link.nextTryAt} />.
+            Retrying <Countdown until={link.nextTryAt} />.
           </p>
         )}
         {!waitsForReader(link.error) && (
@@ -73,10 +73,10 @@ export function NoPictureYet({ picture }: { readonly picture: ClusterPicture }) 
 }
 
 function titleOf(code: ErrorCode, name: string): string {
-  if (code === 'ssh.hostKeyUnknown') return `First contact with ${name}: compare its key.`
-  if (code === 'ssh.secretNeeded') return `${name} waits for its password.`
-  if (code === 'ssh.passphraseNeeded') return `${name} waits for the passphrase of its key.`
-  return `There is no link to ${name}.`
+  if (code === 'ssh.hostKeyUnknown') return `Verify the host key of ${name} to connect for the first time.`
+  if (code === 'ssh.secretNeeded') return `${name} needs a password.`
+  if (code === 'ssh.passphraseNeeded') return `${name} needs the passphrase for its key.`
+  return `Cannot connect to ${name}.`
 }
 
 function Waiting({ name, label }: { readonly name: string; readonly label: string }) {

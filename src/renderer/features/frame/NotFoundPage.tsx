@@ -1,4 +1,3 @@
-// An address that names no page.
 import { Button } from '@mantine/core'
 import { Link, useLocation, useMatch } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -12,7 +11,7 @@ export function NotFoundPage() {
     <div className={classes.centre}>
       <EmptyState
         isPage
-        title="There is no such page"
+        title="Page not found"
         action={
           connectionId === undefined ? (
             <Button component={Link} to={address.welcome}>
@@ -25,7 +24,7 @@ export function NotFoundPage() {
           )
         }
       >
-        The address <code>{pathname}</code> leads nowhere.
+        There is no page at <code>{pathname}</code>.
       </EmptyState>
     </div>
   )

@@ -1,4 +1,4 @@
-// A page that broke while it was drawn: said plainly, with the way out; the rest of the frame stays.
+// Error boundary for a page. The rest of the frame stays usable.
 import { Button } from '@mantine/core'
 import { useEffect, useState } from 'react'
 import { useRouteError } from 'react-router'
@@ -19,10 +19,10 @@ export function PageFault() {
   return (
     <div className={classes.centre}>
       <div className={classes.notice}>
-        <h1 className={typography.visuallyHidden}>A fault</h1>
+        <h1 className={typography.visuallyHidden}>Error</h1>
         <ErrorNotice
           error={error}
-          title="This page could not be drawn."
+          title="This page could not be displayed."
           action={
             <Button size="xs" onClick={() => window.location.reload()}>
               Reload

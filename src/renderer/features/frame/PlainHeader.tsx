@@ -1,4 +1,4 @@
-// The header where no cluster is at hand.
+// The header for pages outside a cluster.
 import { SearchButton } from './SearchButton.tsx'
 import classes from './Header.module.css'
 
@@ -7,7 +7,7 @@ export function PlainHeader() {
     <header className={classes.header}>
       <span className={classes.product}>Swarmdeck</span>
       <span className={classes.space} />
-      <SearchButton words="Find anything, in any cluster" />
+      <SearchButton words="Search all clusters" />
     </header>
   )
 }

@@ -1,4 +1,4 @@
-// The rail: one badge a cluster with its health, add one, settings.
+// The leftmost bar: a health badge for each cluster, plus Add and Settings buttons.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconPlus, IconSettings } from '@tabler/icons-react'
 import { Link } from 'react-router'
@@ -12,7 +12,7 @@ import { distinctInitials } from './distinctInitials.ts'
 import { Logo } from './Logo.tsx'
 import classes from './Rail.module.css'
 
-/** From so many clusters on, the badges stand closer. */
+/** With this many clusters, the badges are packed more tightly. */
 const many = 14
 
 export function Rail({ current }: { readonly current: string | null }) {

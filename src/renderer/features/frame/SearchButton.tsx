@@ -1,4 +1,4 @@
-// Looks like a search box and opens the palette, where one types.
+// Looks like a search box, but opens the command palette.
 import { Kbd } from '@mantine/core'
 import { spotlight } from '@mantine/spotlight'
 import { IconSearch } from '@tabler/icons-react'

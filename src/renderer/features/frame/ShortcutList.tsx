@@ -1,4 +1,3 @@
-// The keys that do something everywhere, as a list.
 import { Kbd } from '@mantine/core'
 import { Fragment } from 'react'
 import { useDesktop } from '../../api/desktop.ts'

@@ -1,4 +1,4 @@
-// The places of the cluster at hand, with how many things are in each and the worst among them.
+// Navigation for the current cluster, with an object count and the worst status next to each page.
 import { Tooltip } from '@mantine/core'
 import { shallowEqual, useMediaQuery } from '@mantine/hooks'
 import {
@@ -39,7 +39,7 @@ interface Place {
   readonly to: (connectionId: string) => string
   readonly icon: TablerIcon
   readonly figure?: (picture: ClusterPicture) => PlaceFigure
-  /** A little apart from the one above. */
+  /** Adds a gap above the item. */
   readonly apart?: boolean
 }
 
@@ -68,8 +68,8 @@ export function Sidebar() {
   const isNarrow = useMediaQuery('(max-width: 1119px)', false, { getInitialValueInEffect: false })
   const open = places.filter(({ to }) => mayOpen(connection, to(connection.id)))
   return (
-    <nav className={classes.sidebar} aria-label="Places" data-stale={!isLive || undefined}>
-      <ul className={classes.places}>
+    <nav className={classes.sidebar} aria-label="Cluster pages" data-stale={!isLive || undefined}>
+      <ul className={classes.items}>
         {open.map((place) => (
           <li key={place.name} data-apart={place.apart || undefined}>
             <PlaceLink place={place} isNarrow={isNarrow} />
@@ -86,7 +86,7 @@ function PlaceLink({ place, isNarrow }: { readonly place: Place; readonly isNarr
   const isKnown = useClusterSelect((picture) => picture.synced && picture.problem === null)
   const Icon = place.icon
   const link = (
-    <NavLink to={place.to(connectionId)} className={classes.place ?? ''}>
+    <NavLink to={place.to(connectionId)} className={classes.item ?? ''}>
       <Icon size={16} stroke={1.6} aria-hidden />
       <span className={classes.name}>{place.name}</span>
       {isKnown && worst !== null && (

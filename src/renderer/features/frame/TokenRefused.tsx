@@ -1,4 +1,4 @@
-// The program refuses this page: the token is missing or of an earlier run.
+// Shown if the access token is missing or no longer valid.
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -10,11 +10,11 @@ export function TokenRefused({ error }: { readonly error: AppErrorData }) {
     <main className={classes.fullPage}>
       <div className={classes.notice}>
         <h1 className={typography.visuallyHidden}>Swarmdeck</h1>
-        <ErrorNotice error={error} title="Swarmdeck does not let this page in." />
+        <ErrorNotice error={error} title="Access denied." />
         <p style={{ margin: '16px 0 8px', color: 'var(--sd-text2)' }}>
-          The link of an admin may have expired or been revoked. Without --token-file, each start of the
-          program makes a new token, and the line that it prints holds the whole address. If the program no
-          longer runs, start it again:
+          If an admin sent you this link, it may have expired or been revoked. Without --token-file, Swarmdeck
+          creates a new token each time it starts and prints the full URL. If Swarmdeck is no longer running,
+          start it again:
         </p>
         <CommandLine commands="npm run serve" label="Command" />
       </div>

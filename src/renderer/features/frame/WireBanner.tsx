@@ -1,4 +1,4 @@
-// Says that the page itself has lost the program: nothing on it is live until the line is back.
+// Warns that the page has lost its connection to the Swarmdeck backend.
 import { Button } from '@mantine/core'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useLiveValue, useWireState } from '../../api/cluster.ts'
@@ -25,12 +25,12 @@ export function WireBanner() {
         </Button>
       }
     >
-      <b>This page lost its link to {host?.name ?? 'Swarmdeck'}.</b> What you see is old, and nothing can be
-      changed until it is back.
+      <b>This page lost its connection to {host?.name ?? 'Swarmdeck'}.</b> The data may be outdated, and
+      nothing can be changed until it reconnects.
       {wire.nextTryAt !== null && (
         <span aria-live="off">
           {' '}
-          Next try <Countdown until={wire.nextTryAt} />.
+          Retrying <Countdown until={wire.nextTryAt} />.
         </span>
       )}
     </Banner>

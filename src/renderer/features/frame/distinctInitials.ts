@@ -1,7 +1,7 @@
-// Two capitals for each of several clusters, so that no two badges beside each other read the same. Pure.
+// Picks two initials for each cluster badge, avoiding duplicates if possible.
 import { clusterInitials } from '../../ui/format.ts'
 
-/** By name. The first of two alike keeps the usual ones. */
+/** Keyed by name. In a conflict, the first cluster keeps the default initials. */
 export function distinctInitials(names: readonly string[]): ReadonlyMap<string, string> {
   const taken = new Set<string>()
   return new Map(

@@ -1,11 +1,10 @@
-// A part of the program that the browser could not fetch: the machine's network changed in that moment, which drops even
-// requests to the machine itself, or the program was updated under an open page. Browsers keep such a failure for as long as
-// the page lives, so only loading it anew helps.
+// Recovers from a failed chunk load. This happens if Swarmdeck is updated while a page is open, or if the network
+// changes mid-request, which aborts even requests to localhost. Browsers cache the failure until a reload.
 
-/** As Chromium, Firefox and Safari put it; of a style sheet, as Vite does. */
+/** Matches the messages of Chromium, Firefox and Safari, and Vite's message for stylesheets. */
 const words = /dynamically imported module|importing a module script failed|unable to preload css/i
 const key = 'swarmdeck.loadedAnewAt'
-/** Where it did not help, the fault is shown instead; milliseconds. */
+/** If loading fails again within this time, the error is shown instead. */
 const onceInMs = 20_000
 
 interface Page extends Pick<Window, 'sessionStorage'> {

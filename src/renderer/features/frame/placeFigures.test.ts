@@ -1,4 +1,3 @@
-// The sidebar shows only what stands out.
 import { expect, test } from 'vitest'
 import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
 import { change, node, service } from '../../../testing/renderer/apiFixtures.ts'
@@ -7,7 +6,7 @@ import { nodesFigure, servicesFigure, stacksFigure } from './placeFigures.ts'
 const objects = (part: Parameters<typeof change>[0]) =>
   applyChanges(emptyPicture, [change({ reset: true, ...part })]).shown
 
-test('a place where all is well shows its count alone', () => {
+test('shows only the count if everything is healthy', () => {
   expect(nodesFigure(objects({ nodes: [node(), node({ id: 'n2' })] }))).toEqual({
     count: 2,
     worst: null,
@@ -15,12 +14,12 @@ test('a place where all is well shows its count alone', () => {
   })
 })
 
-test('a node that is down is louder than one that drains', () => {
+test('a down node takes priority over a draining node', () => {
   const nodes = [node({ availability: 'drain' }), node({ id: 'n2', state: 'down' })]
   expect(nodesFigure(objects({ nodes }))).toMatchObject({ worst: 'bad', word: 'Down' })
 })
 
-test('a gap is louder than an update', () => {
+test('a degraded service takes priority over an updating service', () => {
   const services = [service({ health: 'updating' }), service({ id: 's2', health: 'degraded', running: 1 })]
   expect(servicesFigure(objects({ services }))).toMatchObject({ count: 2, worst: 'warn' })
 })

@@ -1,4 +1,4 @@
-// What the sidebar says beside each place: how many there are, and the worst that is among them. Pure.
+// Computes the object count and the worst status for each sidebar item.
 import { isApp } from '../../../shared/apps/appRecord.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import { remembered } from '../../../shared/util/remembered.ts'
@@ -7,13 +7,13 @@ import { nodeStatus, serviceStatus, type Status, type StatusAndWord } from '../.
 
 export interface PlaceFigure {
   readonly count: number
-  /** null where nothing stands out. */
+  /** Null if nothing needs attention. */
   readonly worst: Status | null
-  /** The word that goes with `worst`. */
+  /** The label for `worst`. */
   readonly word: string | null
 }
 
-/** From loud to quiet; what is well or done on purpose is not shown. */
+/** Most severe first. Healthy and intentionally stopped objects are not flagged. */
 const loud: readonly Status[] = ['bad', 'warn', 'hold', 'busy']
 
 type Picture = ClusterObjects & { readonly health?: ClusterHealth | null }
@@ -29,7 +29,7 @@ const ofNodes = remembered(
   (nodes: Picture['nodes'], tasksByNode: Picture['tasksByNode'], isBroken: boolean): PlaceFigure =>
     figure(nodes.length, [
       ...nodes.map((node) => nodeStatus(node, tasksByNode.get(node.id)?.length ?? 0)),
-      ...(isBroken ? [{ status: 'bad', word: 'Packets are lost' } as const] : []),
+      ...(isBroken ? [{ status: 'bad', word: 'Packet loss' } as const] : []),
     ]),
 )
 const ofServices = remembered((services: Picture['services']): PlaceFigure =>

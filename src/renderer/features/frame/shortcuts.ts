@@ -1,8 +1,8 @@
-// The keys that do something everywhere, for the handlers and for the list in the settings.
+// Global keyboard shortcuts, for the key handlers and the list in Settings.
 
 export const isMac: boolean = /mac/i.test(navigator.userAgent)
 
-/** What the platform calls the key that goes with a letter. */
+/** The platform's main modifier key. */
 export const commandKey: string = isMac ? '⌘' : 'Ctrl'
 
 export interface Shortcut {
@@ -11,20 +11,20 @@ export interface Shortcut {
 }
 
 export const shortcuts: readonly Shortcut[] = [
-  { keys: [commandKey, 'K'], does: 'Find anything or do anything' },
+  { keys: [commandKey, 'K'], does: 'Search or run a command' },
   { keys: [commandKey, ','], does: 'Open the settings' },
   { keys: ['/'], does: 'Filter the table on the screen, or search in a log' },
   {
     keys: ['L'],
-    does: 'Logs of the service or node at hand: its page, or its row once arrows have marked it',
+    does: 'Show logs for the open or highlighted service or node',
   },
-  { keys: ['T'], does: 'Terminal there' },
+  { keys: ['T'], does: 'Open a terminal for that service or node' },
   { keys: ['S'], does: 'Scale the service' },
   { keys: ['R'], does: 'Restart the service' },
   { keys: ['E'], does: 'Edit the service' },
-  { keys: ['X'], does: 'Select the marked row' },
-  { keys: ['Space'], does: 'Figures of the marked node below the list; in other lists, select the row' },
-  { keys: ['?'], does: 'This list' },
+  { keys: ['X'], does: 'Select the highlighted row' },
+  { keys: ['Space'], does: 'Show metrics for the highlighted node; in other lists, select the row' },
+  { keys: ['?'], does: 'Show this list' },
   { keys: isMac ? ['⌘', '['] : ['Alt', '←'], does: 'Go back' },
   { keys: isMac ? ['⌘', ']'] : ['Alt', '→'], does: 'Go forward' },
   { keys: ['Ctrl', '`'], does: 'Show or hide the terminals' },
@@ -32,9 +32,9 @@ export const shortcuts: readonly Shortcut[] = [
   { keys: ['F6'], does: 'Switch between the terminal and the page' },
   {
     keys: isMac ? ['⌘', 'C'] : ['Ctrl', 'Shift', 'C'],
-    does: 'Copy from a terminal; with V, paste; with F, search in it',
+    does: 'Copy from a terminal (V pastes, F searches)',
   },
-  { keys: [commandKey, '+'], does: 'Larger text in a terminal; with −, smaller; with 0, as at first' },
+  { keys: [commandKey, '+'], does: 'Enlarge terminal text (− shrinks it, 0 resets it)' },
   { keys: ['Esc'], does: 'Close a dialog or menu' },
 ]
 

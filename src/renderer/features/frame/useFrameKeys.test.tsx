@@ -1,4 +1,3 @@
-// The keys that move between pages.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useLocation } from 'react-router'
@@ -16,7 +15,7 @@ function Place() {
   )
 }
 
-it('open the settings, and go back and forward but where one types', async () => {
+it('opens Settings, and goes back and forward except in text fields', async () => {
   renderPage(<Place />, '/c/prod/nodes')
   await userEvent.keyboard('{Control>},{/Control}')
   expect(screen.getByText('at /settings')).toBeInTheDocument()

@@ -1,11 +1,11 @@
-// The keys of the frame. Back and forward are a browser's own; the desktop's window has none, so that the page does it.
+// Global shortcuts. The page handles back and forward itself, because the desktop window does not.
 import { useHotkeys } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { ShortcutList } from './ShortcutList.tsx'
 
-/** Settings from anywhere; back and forward but where one types, for there the arrows move by words. */
+/** Back and forward are disabled in text fields, in which the same keys move the cursor by word. */
 export function useFrameKeys(): void {
   const navigate = useNavigate()
   useHotkeys([['mod+,', () => void navigate(address.settings)]], [])

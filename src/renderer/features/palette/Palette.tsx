@@ -1,4 +1,4 @@
-// The command palette (Ctrl/Cmd+K): any object of any connected cluster, any action.
+// The command palette (Ctrl/Cmd+K) searches objects and actions in all connected clusters.
 import { Kbd, useMantineColorScheme } from '@mantine/core'
 import { Spotlight } from '@mantine/spotlight'
 import { IconSearch } from '@tabler/icons-react'
@@ -24,7 +24,7 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
   const [typed, setTyped] = useState('')
   const [isOpen, setOpen] = useState(false)
   const focused = useRef<Element | null>(null)
-  // The field gets the focus a moment after it opens: what is typed until then is meant for it
+  // The input gets the focus shortly after opening, so capture anything typed before then.
   useEffect(() => {
     if (!isOpen) return undefined
     const onKeyDown = (event: KeyboardEvent) => {
@@ -56,14 +56,14 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
       overlayProps={{ blur: 0, color: 'var(--sd-overlay)', backgroundOpacity: 1 }}
       transitionProps={{ transition: 'pop', duration: 120 }}
       classNames={{ content: classes.content ?? '', search: classes.search ?? '' }}
-      attributes={{ content: { 'aria-label': 'Find anything, or do anything' } }}
+      attributes={{ content: { 'aria-label': 'Search or run a command' } }}
     >
       <Spotlight.Search
-        placeholder="Find anything, or do anything"
-        aria-label="Find anything, or do anything"
+        placeholder="Search or run a command"
+        aria-label="Search or run a command"
         leftSection={<IconSearch size={16} stroke={1.6} aria-hidden />}
       />
-      {/* The pictures of all clusters are followed only while somebody searches. */}
+      {/* Subscribes to all clusters, so it is mounted only while the palette is open. */}
       {isOpen && <Entries typed={typed} connectionId={connectionId} focused={focused} />}
       <Spotlight.Footer className={classes.foot ?? ''}>
         Try &quot;scale web&quot; or &quot;drain node1&quot;
@@ -75,7 +75,7 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
 interface EntriesProps {
   readonly typed: string
   readonly connectionId: string | null
-  /** What had the focus before the palette. */
+  /** The element that had the focus before the palette opened. */
   readonly focused: RefObject<Element | null>
 }
 
@@ -100,9 +100,7 @@ function Entries({ typed, connectionId, focused }: EntriesProps) {
   useFirstSelected(typed)
   return (
     <Spotlight.ActionsList className={classes.list ?? ''}>
-      {entries.length === 0 && (
-        <Spotlight.Empty>Nothing of that name in any connected cluster</Spotlight.Empty>
-      )}
+      {entries.length === 0 && <Spotlight.Empty>No matches in any connected cluster</Spotlight.Empty>}
       {entries.map((entry, index) => (
         <Fragment key={entry.id}>
           {entry.group !== entries[index - 1]?.group && <div className={classes.group}>{entry.group}</div>}
@@ -113,7 +111,7 @@ function Entries({ typed, connectionId, focused }: EntriesProps) {
   )
 }
 
-/** Spotlight marks the first entry before those of a new text are drawn; Enter takes what is marked. */
+/** Spotlight selects the first entry before the new results render. Select it again, so that Enter works. */
 function useFirstSelected(typed: string): void {
   const last = useRef(typed)
   useLayoutEffect(() => {
@@ -134,7 +132,7 @@ function Entry({ entry, focused }: Pick<EntriesProps, 'focused'> & { readonly en
   const openTerminal = useOpenTerminal()
   const act = useAct(deed.kind === 'act' ? deed.connectionId : '')
   const choose = () => {
-    // A dialog gives the focus back to where it was when it opened, and the palette is gone by then.
+    // Restore the focus first. Otherwise a dialog would later try to return it to the closed palette.
     if (focused.current instanceof HTMLElement) focused.current.focus({ preventScroll: true })
     if (deed.kind === 'open' || deed.kind === 'press') void navigate(deed.to)
     if (deed.kind === 'press') pressWhenShown(deed.to, deed.button)

@@ -1,17 +1,17 @@
-// Finds things by what is typed of their names, among a hundred thousand while one types. Pure.
+// Name search that is fast enough to run on 100,000 items per keystroke.
 
-/** All in lower case. */
+/** Both fields must be lowercase. */
 export interface Findable {
   readonly name: string
-  /** What else it is found by: its image, its labels, synonyms. */
+  /** Other searchable text, such as the image, labels and synonyms. */
   readonly others: string
 }
 
 export interface Found<Thing> {
   readonly thing: Thing
   /**
-   * 0 for the very name, 1 for its beginning, 2 for beginnings of its parts, 3 for anywhere in it, 4 by something else, 5 with a
-   * typing error.
+   * Lower is better. 0: exact name, 1: name prefix, 2: prefixes of words in the name, 3: substring, 4: keyword,
+   * 5: match with a typo.
    */
   readonly distance: number
 }
@@ -19,10 +19,9 @@ export interface Found<Thing> {
 const byTheWay = 4
 const misspelt = 5
 
-/** As many as are read. */
 export const most = 8
 
-/** The nearest few, in their own order where they are equally near. @param fits whether one comes into question */
+/** Returns the best matches. Ties keep their original order. */
 export function nearest<Thing extends Findable>(
   things: Iterable<Thing>,
   words: readonly string[],
@@ -37,7 +36,7 @@ export function nearest<Thing extends Findable>(
   return found.flatMap((same, distance) => same.map((thing) => ({ thing, distance }))).slice(0, most)
 }
 
-/** Those that are meant where nothing is called what was typed, as `shop_api` by `shp api`. */
+/** A fallback that tolerates typos, so that `shp api` finds `shop_api`. */
 export function meantBy<Thing extends Findable>(
   things: Iterable<Thing>,
   words: readonly string[],
@@ -72,7 +71,10 @@ function beginsPart(name: string, word: string): boolean {
   return false
 }
 
-/** One letter too many, too few or another, or two of them swapped; of three letters, only one too few. `node7` is not `node8`. */
+/**
+ * Allows one extra, missing or wrong letter, or two swapped letters. Three-letter words may only miss a letter.
+ * Words with digits never match, because `node7` is not a typo of `node8`.
+ */
 export function isMistyped(word: string, meant: string): boolean {
   if (word.length < 3 || Math.abs(word.length - meant.length) > 1 || /\d/.test(word)) return false
   let begin = 0

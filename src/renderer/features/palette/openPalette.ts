@@ -1,4 +1,3 @@
-// Opens the palette with something typed already.
 import { spotlight } from '@mantine/spotlight'
 
 let typed = ''
@@ -8,7 +7,7 @@ export function openPalette(text: string): void {
   spotlight.open()
 }
 
-/** What it is to begin with, once. */
+/** Returns the text passed to `openPalette` and clears it. */
 export function takeTyped(): string {
   const taken = typed
   typed = ''

@@ -1,15 +1,13 @@
-// The buttons of pages that the palette presses: whoever knows what to do need not know where it is done.
+// Page buttons that the palette can click, so that users do not have to know which page has them.
 import { address } from '../../api/addresses.ts'
 
 export interface PageButton {
-  /** As the palette calls it. */
+  /** Shown in the palette. */
   readonly label: string
-  /** Other words by which people look for it. */
   readonly also: string
   readonly page: (connectionId: string) => string
-  /** What stands on the button; left out: being there is enough. */
+  /** Must match the button's text or aria-label exactly. If omitted, the entry only opens the page. */
   readonly press?: string
-  /** Also where nothing may be changed. */
   readonly reads?: true
 }
 
@@ -28,10 +26,10 @@ export const pageButtons: readonly PageButton[] = [
     reads: true,
   },
   {
-    label: 'Test links',
-    also: 'ssh reach nodes check',
+    label: 'Test connections',
+    also: 'ssh reach nodes check links',
     page: address.nodes,
-    press: 'Test links',
+    press: 'Test connections',
     reads: true,
   },
   {
@@ -72,10 +70,9 @@ export const pageButtons: readonly PageButton[] = [
   },
 ]
 
-/** How long a page may take to show it, in milliseconds. */
 const patienceMs = 10_000
 
-/** Presses a button of a page that is about to be shown. One that is disabled gets the focus, and so says why. */
+/** Clicks a button once its page has rendered. A disabled button is focused, which shows why it is disabled. */
 export function pressWhenShown(page: string, name: string): void {
   const until = Date.now() + patienceMs
   const look = (): void => {

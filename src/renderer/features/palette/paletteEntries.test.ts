@@ -1,4 +1,3 @@
-// The palette finds any object of any connected cluster, and what can be done with it.
 import { describe, expect, test } from 'vitest'
 import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
 import { change, connection, node, service } from '../../../testing/renderer/apiFixtures.ts'
@@ -27,12 +26,12 @@ const find = (typed: string, pictures = [picture('prod'), picture('lab')], at: s
   )
 const labels = (typed: string) => find(typed).map((entry) => `${entry.label} @${entry.note}`)
 
-describe('what is typed', () => {
-  test('finds services of every cluster, the exact name first, the cluster at hand first', () => {
+describe('the palette', () => {
+  test('finds services in all clusters, ranking the current cluster and exact names first', () => {
     expect(labels('api')).toEqual(['api @lab', 'shop_api @lab', 'api @prod', 'shop_api @prod'])
   })
 
-  test('begins a set-up: a new swarm, or machines for the one at hand that may be changed', () => {
+  test('offers to set up a swarm, and to add nodes unless the cluster is read-only', () => {
     const deeds = (typed: string, readOnly = false) =>
       find(typed, [picture('lab', readOnly)]).map((entry) => entry.deed)
     expect(deeds('new swarm')).toEqual([{ kind: 'setUp', connectionId: null }])
@@ -40,20 +39,20 @@ describe('what is typed', () => {
     expect(deeds('add machines', true)).toEqual([])
   })
 
-  test('offers a token for some stacks only what it may do', () => {
+  test('offers a stack-scoped token only the entries that it can use', () => {
     const own = [{ ...picture('lab'), connection: connection({ id: 'lab', stacks: ['shop'] }) }]
     expect(find('restart shop', own).map(({ label }) => label)).toEqual(['Restart shop_api…'])
     for (const typed of ['drain node7', 'terminal node7', 'node7', 'new volume', 'free space'])
       expect([typed, find(typed, own)]).toEqual([typed, []])
   })
 
-  test('finds nodes, stacks and places', () => {
+  test('finds nodes, stacks and pages', () => {
     expect(labels('node7')).toEqual(['node7 @lab', 'node7 @prod'])
     expect(labels('shop')).toContain('shop @lab')
     expect(labels('services')).toContain('Services @lab')
   })
 
-  test('that begins with a verb offers the action on what the rest finds', () => {
+  test('treats a leading verb as an action on the rest of the query', () => {
     const [first] = find('sca shop')
     expect(first).toMatchObject({
       label: 'Scale shop_api…',
@@ -69,13 +68,13 @@ describe('what is typed', () => {
     expect(deeds(true)).toEqual([])
   })
 
-  test('leads to logs, the exact name first, also where nothing may be changed', () => {
+  test('offers logs on a read-only connection, with the exact name first', () => {
     const lab = [picture('lab', true)]
     expect(find('logs shop', lab).map(({ label }) => label)).toEqual(['Logs of shop', 'Logs of shop_api'])
     expect(find('logs node7', lab)[0]?.deed).toMatchObject({ to: expect.stringContaining('logs') })
   })
 
-  test('offers terminals on nodes, but not where nothing may be changed', () => {
+  test('offers node terminals, but not on a read-only connection', () => {
     const deeds = (readOnly: boolean) =>
       find('terminal node7', [picture('lab', readOnly)]).map(({ deed }) => deed)
     expect(deeds(false)).toEqual([
@@ -84,14 +83,14 @@ describe('what is typed', () => {
     expect(deeds(true)).toEqual([])
   })
 
-  test('offers a rollback only where there is something to roll back to', () => {
+  test('offers a rollback only if there is a previous version', () => {
     expect(labels('roll').filter((label) => label.startsWith('Roll'))).toEqual([
       'Roll back api… @lab',
       'Roll back api… @prod',
     ])
   })
 
-  test('offers what can be done to a swarm as such', () => {
+  test('offers swarm-wide actions', () => {
     expect(find('rotate token').map((entry) => entry.label)).toEqual([
       'Rotate the worker token…',
       'Rotate the manager token…',
@@ -117,16 +116,16 @@ describe('what is typed', () => {
     ['shp api', 'shop_api'],
     ['cpu of shop_api', 'Metrics of shop_api'],
     ['topolgy', 'Topology'],
-  ])('is understood in other words: %s', (typed, label) => {
+  ])('handles synonyms, typos and word order: %s', (typed, label) => {
     expect(find(typed)[0]?.label).toBe(label)
   })
 
-  test('names the keys that do the same', () => {
+  test('shows the equivalent shortcuts', () => {
     expect(find('restart api')[0]?.keys).toEqual(['R'])
     expect(find('settings').find(({ label }) => label === 'Settings')?.keys).toEqual(['Ctrl', ','])
   })
 
-  test('may say the number of replicas', () => {
+  test('accepts a replica count', () => {
     expect(find('scale api to 5')[0]).toMatchObject({
       label: 'Scale api…',
       deed: { action: { kind: 'service.scale', service: 'api', replicas: 5, from: 2 } },
@@ -167,9 +166,9 @@ describe('finds', () => {
     return `${entry?.group}: ${entry?.label} @${entry?.note}`
   }
   test.each([
-    ['alerts', 'Places: Alerts @lab'],
+    ['alerts', 'Pages: Alerts @lab'],
     ['alertm', 'Services: alertmanager @lab'],
-    ['nodes', 'Places: Nodes @lab'],
+    ['nodes', 'Pages: Nodes @lab'],
     ['postgres', 'Services: nodes-exporter @image postgres:16 · lab'],
     ['9093', 'Services: alertmanager @port 9093 · lab'],
     ['traefik.enable', 'Services: alertmanager @label traefik.enable=true · lab'],
@@ -177,11 +176,11 @@ describe('finds', () => {
     ['db-pass', 'Secrets: db-password @lab'],
     ['db.conf', 'Configs: db.conf @lab'],
     ['pgdata', 'Volumes: pgdata @lab'],
-    ['storage', 'Places: Storage @lab'],
+    ['storage', 'Pages: Storage @lab'],
   ])('%s', (typed, found) => expect(first(typed)).toBe(found))
 })
 
-test('with nothing typed it offers places, clusters and commands, not a thousand services', () => {
+test('an empty query lists only pages, clusters and commands', () => {
   const groups = new Set(find('').map((entry) => entry.group))
-  expect([...groups]).toEqual(['Places', 'Clusters', 'Swarmdeck'])
+  expect([...groups]).toEqual(['Pages', 'Clusters', 'Swarmdeck'])
 })

@@ -1,4 +1,4 @@
-// What the palette offers for what is typed: objects of every connected cluster, and what can be done with them. Pure.
+// Builds the palette's results for a query: objects in all connected clusters, and actions on them.
 import { offers, partsOf, type ActionInput } from '../../../shared/actions/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -12,7 +12,6 @@ import { isMistyped, meantBy, most, nearest, type Findable, type Found } from '.
 import { pageButtons } from './pageButtons.ts'
 import { mayOpen } from '../people/useOwnStacks.ts'
 
-/** What choosing an entry does. */
 export type PaletteDeed =
   | { readonly kind: 'open'; readonly to: string }
   /** Opens a page and presses a button there. */
@@ -20,7 +19,7 @@ export type PaletteDeed =
   | { readonly kind: 'act'; readonly connectionId: string; readonly action: ActionInput }
   | { readonly kind: 'command'; readonly command: PaletteCommand }
   | { readonly kind: 'terminal'; readonly connectionId: string; readonly target: TerminalTarget }
-  /** Begins a set-up: a new swarm, or machines for the one of this connection. */
+  /** Starts the setup wizard for a new swarm, or to add nodes to the given connection. */
   | { readonly kind: 'setUp'; readonly connectionId: string | null }
 
 export type PaletteCommand = 'demo' | 'add' | 'schemeAuto' | 'schemeLight' | 'schemeDark'
@@ -29,11 +28,11 @@ export interface PaletteEntry {
   readonly id: string
   readonly group: string
   readonly label: string
-  /** Where it is. */
+  /** Secondary text, usually the cluster name. */
   readonly note: string
   readonly status: Status | null
   readonly deed: PaletteDeed
-  /** The keys that do the same. */
+  /** The equivalent keyboard shortcut. */
   readonly keys?: readonly string[]
 }
 
@@ -42,17 +41,17 @@ export type PalettePicture = Pick<
   'connection' | 'info' | 'nodes' | 'services' | 'networks' | 'tasksByNode' | 'tasksByService' | 'problem'
 >
 
-/** What the live picture does not hold: names of the cluster at hand. */
+/** Names in the current cluster that are not part of the cluster state. */
 export interface OtherNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
   readonly volumes: readonly string[]
 }
 
-const doing = 'Do'
+const doing = 'Actions'
 const terminals = 'Terminals'
 
-/** Of groups that are equally near. */
+/** Breaks ties between groups that match equally well. */
 const order: readonly string[] = [
   doing,
   terminals,
@@ -64,17 +63,17 @@ const order: readonly string[] = [
   'Configs',
   'Volumes',
   'Networks',
-  'Places',
+  'Pages',
   'Clusters',
   'Swarmdeck',
 ]
 
-/** Further than anything in the cluster at hand. */
+/** Ranks matches in other clusters below all matches in the current one. */
 const elsewhere = 10
 
 /**
- * @param typed words; one that begins a verb (`sca shop`, `shop restart`) offers actions on what the rest finds
- * @param at the cluster at hand: its objects come first
+ * @param query if it has a verb or verb prefix (`sca shop`, `shop restart`), the other words select the target
+ * @param at id of the current cluster, whose objects come first
  */
 export function paletteEntries(
   pictures: readonly PalettePicture[],
@@ -87,7 +86,7 @@ export function paletteEntries(
   const ordered = pictures.toSorted((a, b) => Number(a.connection.id !== at) - Number(b.connection.id !== at))
   const here = ordered.find(({ connection }) => connection.id === at)
   const groups = new Map<string, { readonly entry: PaletteEntry; readonly distance: number }[]>()
-  /** The cluster at hand comes first, then what is nearest to the words. */
+  /** Ranks by cluster first, then by match quality. */
   const offerIn =
     ({ connection }: PalettePicture): Offer =>
     (entry, distance) =>
@@ -129,7 +128,7 @@ export function paletteEntries(
     .flatMap(({ entries }) => entries.map(({ entry }) => entry))
 }
 
-/** Whether a token for these stacks may do it. */
+/** Whether a token limited to these stacks can use the entry. */
 function isForStacks(deed: PaletteDeed, stacks: string[]): boolean {
   if (deed.kind === 'act') return partsOf([deed.action]) !== null
   if (deed.kind === 'terminal') return deed.target.kind === 'task'
@@ -142,7 +141,7 @@ type Offer = (entry: PaletteEntry, distance: number) => void
 interface Named<Thing> extends Findable {
   readonly of: Thing
   readonly label: string
-  /** As in `port 9093`: what of the others is told when it was found by that. */
+  /** Keywords such as `port 9093`. The matching one is shown if the name itself did not match. */
   readonly traits: readonly string[]
 }
 
@@ -150,7 +149,7 @@ const named = <Thing>(of: Thing, label: string, traits: readonly string[] = []):
   of,
   label,
   name: label.toLowerCase(),
-  // `add node` looks for no address.
+  // Strip the prefix, so that `add node` does not match the word "address".
   others: traits
     .join('\n')
     .toLowerCase()
@@ -158,7 +157,7 @@ const named = <Thing>(of: Thing, label: string, traits: readonly string[] = []):
   traits,
 })
 
-/** Computes something of a list once: a picture keeps its lists until something in them changes. */
+/** Caches by identity. The cluster state reuses its lists until their contents change. */
 function once<Item extends object, Result>(make: (items: Item) => Result): (items: Item) => Result {
   const known = new WeakMap<Item, Result>()
   return (items) => {
@@ -231,7 +230,7 @@ function offerObjects(picture: PalettePicture, find: Find, words: readonly strin
   )
 }
 
-/** Whoever types a service's name wants the service: a task is meant by its number or its id. */
+/** Tasks match only by slot number or id, because a plain service name means the service. */
 function tasksMeant(
   { services, tasksByService }: PalettePicture,
   words: readonly string[],
@@ -270,7 +269,7 @@ function offerOthers(
     }
 }
 
-/** Typed words that mean an action, with what is left of them for the name of its object. */
+/** A query that matches an action. `rest` holds the remaining words, which name the target. */
 interface Meant {
   readonly rest: readonly string[]
   readonly distance: number
@@ -279,8 +278,8 @@ interface Meant {
 const fillers: ReadonlySet<string> = new Set(['the', 'a', 'of', 'to', 'on', 'in', 'for'])
 
 /**
- * Null where neither the first nor the last word begins one of the action's; a typing error in a longer word is forgiven.
- * @param also synonyms
+ * Returns null unless the first or last word is a prefix of the action's verb. Longer words may have a typo.
+ * @param keywords space-separated synonyms
  */
 function meant(words: readonly string[], label: string, also = ''): Meant | null {
   const own = label.toLowerCase().split(' ')
@@ -297,18 +296,17 @@ function meant(words: readonly string[], label: string, also = ''): Meant | null
     const left = taken === -1 ? [] : rest.slice(taken)
     return { rest: left.filter((word) => !fillers.has(word)), distance }
   }
-  // As in `web restart`.
+  // The verb can also come last, as in `web restart`.
   const last = words.at(-1) ?? ''
   const isVerb = words.length > 1 && last.length > 2 && own[0]?.startsWith(last) === true
   return isVerb ? { rest: words.slice(0, -1), distance: 1 } : null
 }
 
-/** Pages of an object that one asks for by a verb. */
+/** A verb that opens one of an object's pages. */
 interface Opener {
   readonly label: string
   readonly also: string
   readonly key?: string
-  /** Only where something may be changed. */
   readonly changes?: true
   readonly stack?: (connectionId: string, stack: string) => string
   readonly service?: (connectionId: string, service: string) => string
@@ -346,7 +344,7 @@ const openers: readonly Opener[] = [
   },
 ]
 
-/** Of services, on their page and in their row. */
+/** Shortcuts that work on a service's page and table row. */
 const actionKeys: Readonly<Record<string, string>> = { Scale: 'S', Restart: 'R' }
 
 function offerActions(picture: PalettePicture, words: readonly string[], offerAt: Offer): void {
@@ -354,7 +352,7 @@ function offerActions(picture: PalettePicture, words: readonly string[], offerAt
   const { id: connectionId, name: note } = connection
   const isFixed = connection.readOnly || problem !== null
   const say = (label: string, deed: PaletteDeed, { rest, distance }: Meant, key?: string): void => {
-    // A verb with its object can mean nothing else; the beginning of one may be that of a name.
+    // A verb with a target is unambiguous. A lone verb prefix ranks lower, because it may be the start of a name.
     const isMeant = rest.length > 0 || label.toLowerCase().startsWith(`${words[0] ?? ''} `)
     const entry = { id: `${label} ${connectionId}`, group: doing, label, note, status: null, deed }
     offerAt(key === undefined ? entry : { ...entry, keys: [key] }, distance + (isMeant ? 0 : 2))
@@ -413,10 +411,9 @@ function offerActions(picture: PalettePicture, words: readonly string[], offerAt
   }
 }
 
-/** What is done is done to what was named, not to what has such a label. */
+/** Actions target only objects whose name matches, not those that match by label or image. */
 const isByName = ({ distance }: { readonly distance: number }): boolean => distance < 4
 
-/** In tasks by their names, and on nodes. */
 function offerTerminals(
   { connection, services, nodes, tasksByService }: PalettePicture,
   words: readonly string[],
@@ -473,7 +470,7 @@ const clusterEntry = ({ id, name, demo, address: at }: Connection): Fixed =>
 
 function placeEntries({ id, name: note, readOnly }: Connection): readonly Fixed[] {
   const place = (label: string, to: string, also = ''): Fixed =>
-    fixedEntry({ id: `place ${to}`, group: 'Places', label, note, deed: { kind: 'open', to } }, also)
+    fixedEntry({ id: `place ${to}`, group: 'Pages', label, note, deed: { kind: 'open', to } }, also)
   const creation = (label: string, to: string, also: string): Fixed =>
     fixedEntry({ id: `create ${to}`, group: doing, label, note, deed: { kind: 'open', to } }, also)
   return [
@@ -548,13 +545,13 @@ const commands: readonly Fixed[] = [
     [commandKey, ','],
     'preferences options',
   ),
-  command('Colour scheme: system', '', { kind: 'command', command: 'schemeAuto' }, undefined, 'color theme'),
-  command('Colour scheme: light', '', { kind: 'command', command: 'schemeLight' }, undefined, 'color theme'),
+  command('Color scheme: system', '', { kind: 'command', command: 'schemeAuto' }, undefined, 'colour theme'),
+  command('Color scheme: light', '', { kind: 'command', command: 'schemeLight' }, undefined, 'colour theme'),
   command(
-    'Colour scheme: dark',
+    'Color scheme: dark',
     '',
     { kind: 'command', command: 'schemeDark' },
     undefined,
-    'color theme night',
+    'colour theme night',
   ),
 ]

@@ -1,4 +1,4 @@
-// Stands in place of a page that a token for some stacks does not open.
+// Replaces pages that a stack-scoped token cannot open.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -11,14 +11,14 @@ export function BeyondStacks({ connection: { id, stacks = [] } }: { readonly con
     <div className={classes.centre}>
       <EmptyState
         isPage
-        title="This page is about the whole cluster"
+        title="This page requires access to the whole cluster"
         action={
           <Button component={Link} to={address.stacks(id)}>
             Show your stacks
           </Button>
         }
       >
-        Your token is for {stacks.join(', ')}. An admin can give you one for all stacks.
+        Your token is limited to {stacks.join(', ')}. An admin can give you one for all stacks.
       </EmptyState>
     </div>
   )

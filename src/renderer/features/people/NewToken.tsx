@@ -1,4 +1,4 @@
-// Makes a token for a person or a program. It is shown once, in place of the form.
+// Creates a token for a person or a script. The token replaces the form and is shown only once.
 import { Button, MultiSelect, SegmentedControl, Select, TagsInput, TextInput } from '@mantine/core'
 import { useMutation, useQueries, useQueryClient } from '@tanstack/react-query'
 import { role, type Role } from '../../../shared/access/access.ts'
@@ -69,7 +69,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
       <form className={classes.form} onSubmit={form.onSubmit((draft) => add.mutateAsync(draft))}>
         <TextInput
           label="Name"
-          description="A person or a program. One token each, so that Activity shows who did what."
+          description="Give each person or script its own token, so that Activity shows who did what."
           {...form.text('name')}
           {...plainText}
           autoFocus
@@ -88,7 +88,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
         </div>
         <MultiSelect
           label="Only these clusters"
-          description="Empty: all clusters, also new ones"
+          description="Leave empty to allow all clusters, including future ones."
           data={(list ?? []).map(({ connection: { id, name: label } }) => ({ value: id, label }))}
           {...form.field('clusters')}
           searchable
@@ -97,8 +97,8 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
           label="Only these stacks"
           description={
             chosen === 'admin'
-              ? 'An admin has all stacks'
-              : 'Empty: all stacks, and the nodes. A stack need not be deployed yet.'
+              ? 'Admins have access to all stacks.'
+              : 'Leave empty to allow all stacks and the nodes. You can enter stacks that are not deployed yet.'
           }
           data={known}
           {...form.field('stacks')}
@@ -132,7 +132,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
   )
 }
 
-/** Of these clusters, or of all; those that are not connected are not asked. */
+/** Suggests stacks from the given clusters, or from all if none are given. Skips disconnected clusters. */
 function useStackNames(clusters: readonly string[]): string[] {
   const client = useClient()
   const asked = (useConnections().list ?? []).filter(
@@ -158,7 +158,7 @@ function FreshToken({ name, token, onClose }: FreshTokenProps) {
   const { origin, pathname, hostname } = location
   const isLocal = /^(?:localhost|127\.[\d.]+|\[::1\])$/.test(hostname)
   return (
-    <Panel title={`Token of ${name}`}>
+    <Panel title={`Token for ${name}`}>
       <div className={classes.form}>
         <p>Copy it now: it is not shown again.</p>
         <pre className={classes.token} tabIndex={0} aria-label="Token">
@@ -178,7 +178,7 @@ function FreshToken({ name, token, onClose }: FreshTokenProps) {
         </div>
         {isLocal && (
           <p className={classes.faint}>
-            The link leads to {hostname}. From another computer it works through an SSH tunnel to this port.
+            The link points to {hostname}. To use it from another computer, open an SSH tunnel to this port.
           </p>
         )}
       </div>

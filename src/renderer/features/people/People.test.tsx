@@ -1,4 +1,3 @@
-// People and their tokens: who is listed, and a new token that is shown once.
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
@@ -23,7 +22,7 @@ const person = (part: Partial<Person>): Person => ({
   ...part,
 })
 
-it('offers to revoke the tokens of others, and marks those that nobody uses', async () => {
+it('offers to revoke other people’s tokens and flags unused ones', async () => {
   const start = person({ id: 'start', name: 'ada', role: 'admin', isYou: true, isStart: true })
   const old = person({ id: 'p2', name: 'old-jenkins', createdAt: '2020-01-01T00:00:00.000Z' })
   drawCluster(<PeoplePanel onNew={vi.fn()} />, { answers: { 'people.list': () => [start, person({}), old] } })

@@ -1,4 +1,4 @@
-// Who may use the browser host, and with which role. Whoever is no admin sees only themselves.
+// Lists who can use the browser host, and in which role. Non-admins see only themselves.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
@@ -42,7 +42,7 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
         </DisabledReason>
       }
     >
-      {people.isPending && <LoadingRows label="Reading the tokens" rows={2} />}
+      {people.isPending && <LoadingRows label="Loading tokens" rows={2} />}
       {people.isError && (
         <ErrorNotice error={errorData(people.error)} onRetry={() => void people.refetch()} />
       )}
@@ -53,8 +53,8 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
           </div>
           <p className={classes.foot}>
             {people.data.length === 1 && blocked === null && 'Give everyone a token of their own. '}
-            Whoever has SSH or Docker access to a manager is root there anyway. So is an operator, who can
-            start containers that use the disks of nodes.
+            Anyone with SSH or Docker access to a manager has root access to it, whatever their role. So do
+            operators, because they can start containers that mount a node’s disks.
           </p>
         </>
       )}
@@ -91,7 +91,7 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
           ),
         },
         { label: 'Role', render: (person) => roleNames[person.role] },
-        { label: 'May use', render: (person) => <Reach {...person} /> },
+        { label: 'Access', render: (person) => <Reach {...person} /> },
         {
           label: 'Last used',
           render: (person) =>
@@ -119,7 +119,7 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
             person.isYou ? (
               <span className={classes.faint}>you</span>
             ) : person.isStart ? (
-              <span className={classes.faint}>token of the start</span>
+              <span className={classes.faint}>startup token</span>
             ) : (
               <Button
                 variant="subtle"
@@ -138,13 +138,13 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
 
 const unusedMs = 90 * 24 * 3_600_000
 
-/** As in `prod-eu, staging` or `shop, edge on prod-eu`. */
+/** For example `prod-eu, staging` or `shop, edge on prod-eu`. */
 function Reach({ clusters, stacks, role }: Pick<Person, 'clusters' | 'stacks' | 'role'>): string {
   const { list } = useConnections()
   const on = stacks === null ? '' : `${stacks.join(', ')} on `
   if (clusters === null) return role === 'admin' ? 'all clusters and settings' : `${on}all clusters`
   const names = (list ?? []).flatMap(({ connection: { id, name } }) => (clusters.includes(id) ? name : []))
-  return names.length === 0 ? 'no cluster that is still here' : on + names.join(', ')
+  return names.length === 0 ? 'only removed clusters' : on + names.join(', ')
 }
 
 function Revoke({ person, onClose }: { readonly person: Person; readonly onClose: () => void }) {
@@ -167,7 +167,11 @@ function Revoke({ person, onClose }: { readonly person: Person; readonly onClose
   return (
     <ConfirmForm
       consequences={[
-        { tone: 'bad', text: `${name} is locked out at once.`, detail: 'Open pages and requests end.' },
+        {
+          tone: 'bad',
+          text: `${name} loses access immediately.`,
+          detail: 'Open pages and requests are disconnected.',
+        },
         ...(rules.length === 0
           ? []
           : [

@@ -1,14 +1,14 @@
-// The stacks that the token of this page is for, and the pages that are open to such a token.
+// The stacks that the current token is limited to, and the pages that such a token can open.
 import { matchPath } from 'react-router'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { beyondStacks } from '../../../shared/access/stackParts.ts'
 import { useConnections } from '../../api/cluster.ts'
 
-/** null: all. They are the same in each of its clusters. */
+/** Null means all stacks. A token has the same stacks in each of its clusters. */
 export const useOwnStacks = (): readonly string[] | null =>
   useConnections().list?.[0]?.connection.stacks ?? null
 
-/** Why what concerns more than stacks is disabled; null: it is not. */
+/** Why cluster-wide controls are disabled for this token, or null if they are not. */
 export const useStacksBlock = (): string | null => (useOwnStacks() === null ? null : beyondStacks)
 
 const open = [
@@ -26,7 +26,7 @@ const open = [
 ]
 const closedAmongThem = /^\/c\/[^/]+\/(?:services\/new$|storage\/(?:\+|%2B))/i
 
-/** Of the pages of a cluster. One that is not listed here is closed to tokens for some stacks. */
+/** Stack-scoped tokens can open only the cluster pages in `allowedRoutes`. */
 export const mayOpen = ({ stacks }: Pick<Connection, 'stacks'>, page: string): boolean =>
   stacks === undefined ||
   (!closedAmongThem.test(page) &&

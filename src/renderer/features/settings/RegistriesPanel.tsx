@@ -1,4 +1,4 @@
-// Registry logins: those kept here, those of docker's own config.json, and the form that adds one.
+// Lists registry credentials from Swarmdeck and the Docker CLI, and lets the user log in and out.
 import { Button, PasswordInput, Select, TextInput } from '@mantine/core'
 import { useMutation, useQueryClient, useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -23,7 +23,7 @@ import typography from '../../ui/typography.module.css'
 import { useSecretsKept } from '../connections/secretsKept.ts'
 import classes from './SettingsPage.module.css'
 
-const noCluster = 'Connect to a cluster first: its engine checks the login'
+const noCluster = 'Connect to a cluster first, so that it can verify the credentials'
 
 export function RegistriesPanel() {
   const client = useClient()
@@ -42,18 +42,18 @@ export function RegistriesPanel() {
         </DisabledReason>
       }
     >
-      {logins.isPending && <LoadingRows label="Reading logins" rows={2} />}
+      {logins.isPending && <LoadingRows label="Loading credentials" rows={2} />}
       {logins.isError && (
         <ErrorNotice error={errorData(logins.error)} onRetry={() => void logins.refetch()} />
       )}
       {logins.data?.length === 0 && (
         <p className={typography.muted}>
-          Log in to pull private images: the login is used to look images up, and it goes along with every
-          stack that is deployed, and with a service where you tick it, so that every node can pull.
+          Log in to pull private images. Swarmdeck uses the credentials to look up images. So that every node
+          can pull, it also sends them with each stack deploy, and with a service if you select that option.
         </p>
       )}
       {(logins.data?.length ?? 0) > 0 && (
-        <ul className={classes.registries} aria-label="Registry logins">
+        <ul className={classes.registries} aria-label="Registry credentials">
           {logins.data?.map((login) => (
             <Login key={`${login.source} ${login.server} ${login.from}`} login={login} asked={asked} />
           ))}
@@ -89,10 +89,10 @@ function Login({ login, asked }: { readonly login: RegistryLogin; readonly asked
   return (
     <li className={classes.registry}>
       <div className={classes.registryRow}>
-        <div className={classes.registryWords}>
+        <div className={classes.registryText}>
           <strong>{server === '' ? `Credential helper ${login.from}` : server}</strong>
           <span>
-            {login.trouble === null ? whoAndWhere(login) : `Its login is not known: ${login.trouble}`}
+            {login.trouble === null ? whoAndWhere(login) : `Could not read credentials: ${login.trouble}`}
           </span>
         </div>
         {login.trouble !== null && <StatusWord status="warn">Not usable</StatusWord>}
@@ -132,17 +132,15 @@ function whoAndWhere({ username, source, from, kept, shadowed }: RegistryLogin):
   const where = {
     saved:
       kept === 'missing'
-        ? 'kept here, but it can no longer be opened: log in again'
+        ? 'saved in Swarmdeck, but can no longer be decrypted; log in again'
         : kept === 'session'
-          ? 'kept here until Swarmdeck ends'
-          : 'kept here, sealed',
-    dockerConfig: `of docker on this machine (${from})`,
+          ? 'kept until Swarmdeck closes'
+          : 'saved and encrypted in Swarmdeck',
+    dockerConfig: `from Docker on this computer (${from})`,
     helper: `from the credential helper ${from}`,
   }[source]
-  return `${who}, ${where}${shadowed ? '; not used, the one kept here comes first' : ''}`
+  return `${who}, ${where}${shadowed ? '; overridden by the credentials in Swarmdeck' : ''}`
 }
-
-// Forgets a registry login, after a look at what that means.
 
 interface LogOutFormProps {
   readonly server: string
@@ -162,13 +160,13 @@ function LogOutForm({ server, onClose }: LogOutFormProps) {
       consequences={[
         {
           tone: 'bad',
-          text: 'The login is forgotten here.',
-          detail: 'The account at the registry stays as it is.',
+          text: 'The credentials are deleted from Swarmdeck.',
+          detail: 'Your registry account is not affected.',
         },
         {
           tone: 'ok',
-          text: 'Services that were given it keep it.',
-          detail: 'They go on pulling with it until they are updated with another.',
+          text: 'Services that already have them keep them.',
+          detail: 'They keep pulling with these credentials until you update them with new ones.',
         },
       ]}
       confirm={`Log out of ${server}`}
@@ -181,12 +179,12 @@ function LogOutForm({ server, onClose }: LogOutFormProps) {
   )
 }
 
-// Logs in to a registry: an engine tries it, then it is kept sealed.
+// A cluster verifies the credentials before they are encrypted and saved.
 
 interface RegistryLoginFormProps {
   readonly control: DialogControl
   readonly asked: readonly Asked[]
-  /** Empty for a new one. */
+  /** Empty when adding a registry. */
   readonly server: string
   readonly username: string
 }
@@ -211,11 +209,11 @@ function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps)
       onCancel={control.close}
       submitLabel="Log in"
       disabled={!form.isValid}
-      errorTitle="The login is not kept."
+      errorTitle="The credentials were not saved."
     >
       <TextInput
         label="Registry"
-        description="As in docker.io, ghcr.io or registry.example.com:5000."
+        description="For example, docker.io, ghcr.io or registry.example.com:5000."
         {...form.text('server')}
         {...plainText}
         data-autofocus
@@ -229,8 +227,8 @@ function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps)
         visibilityToggleButtonProps={{ 'aria-label': 'Show the password' }}
       />
       <Select
-        label="Checked through"
-        description="Its engine logs in once: the cluster pulls the images, so its way to the registry counts."
+        label="Verify with"
+        description="This cluster logs in once to check that it can reach the registry, because it is the cluster that pulls the images."
         data={asked.map(({ id, name }) => ({ value: id, label: name }))}
         {...form.select('connectionId')}
       />
@@ -238,7 +236,7 @@ function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps)
   )
 }
 
-// The clusters whose engines can check a registry login: those that are connected.
+// Only connected clusters can verify registry credentials.
 
 interface Asked {
   readonly id: string

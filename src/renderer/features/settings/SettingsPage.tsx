@@ -1,4 +1,3 @@
-// How Swarmdeck looks, what it is, and its keys.
 import { Button, SegmentedControl, useMantineColorScheme } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -57,7 +56,9 @@ export function SettingsPage() {
         {useMayAttach() && <AlwaysOnPanel />}
         {app?.role === 'admin' && <HeartbeatPanel />}
         {app?.host === 'browser' && <PeoplePanel onNew={() => setAdding(true)} />}
-        {app?.host === 'desktop' && <Panel title="People and tokens">Only you use this Swarmdeck.</Panel>}
+        {app?.host === 'desktop' && (
+          <Panel title="People and tokens">The desktop app has a single user.</Panel>
+        )}
         {isWhole && (
           <Barred reason={sharedBlock}>
             <RegistriesPanel />
@@ -79,11 +80,11 @@ function Appearance() {
     <Panel title="Appearance">
       <div className={classes.row}>
         <div>
-          Colour scheme
-          <p>System follows the setting of this machine.</p>
+          Color scheme
+          <p>System follows this computer’s setting.</p>
         </div>
         <SegmentedControl
-          aria-label="Colour scheme"
+          aria-label="Color scheme"
           value={colorScheme}
           onChange={(value) => setColorScheme(schemes.find((each) => each.value === value)?.value ?? 'auto')}
           data={schemes.map((each) => ({ ...each }))}
@@ -93,7 +94,7 @@ function Appearance() {
   )
 }
 
-/** They are given where a repository asks for one, and can be forgotten here. */
+/** Credentials are added when a repository requires them. This panel only removes them. */
 function GitLogins() {
   const client = useClient()
   const cache = useQueryClient()
@@ -106,11 +107,11 @@ function GitLogins() {
   if (logins.length === 0) return null
   return (
     <Panel title="Git servers" count={logins.length} flush>
-      <ul className={classes.registries} aria-label="Logins of Git servers">
+      <ul className={classes.registries} aria-label="Git credentials">
         {logins.map(({ server, username }) => (
           <li key={server} className={classes.registry}>
             <div className={classes.registryRow}>
-              <div className={classes.registryWords}>
+              <div className={classes.registryText}>
                 <strong>{server}</strong>
                 <span>{username}, for private repositories</span>
               </div>
@@ -118,7 +119,7 @@ function GitLogins() {
                 size="xs"
                 variant="default"
                 color="red"
-                aria-label={`Forget the login for ${server}`}
+                aria-label={`Forget the credentials for ${server}`}
                 loading={forget.isPending && forget.variables === server}
                 onClick={() => forget.mutate(server)}
               >
@@ -138,7 +139,7 @@ function About() {
   const app = useQuery(appInfoQuery(client))
   return (
     <Panel title="About">
-      {app.isPending && <LoadingRows label="Reading" rows={3} />}
+      {app.isPending && <LoadingRows label="Loading" rows={3} />}
       {app.isError && <ErrorNotice error={errorData(app.error)} onRetry={() => void app.refetch()} />}
       {app.isSuccess && (
         <FactList

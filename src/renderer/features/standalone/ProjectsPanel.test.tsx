@@ -1,4 +1,3 @@
-// Compose projects of an engine in no swarm: what runs, what keeps them from being started, the files that are sent.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -60,7 +59,7 @@ function show(answers: Answers = {}, readOnly = false) {
 }
 
 describe('projects', () => {
-  it('show each container with what the engine says of it', async () => {
+  it('show each container with its Docker status', async () => {
     show()
     const table = await screen.findByRole('table', { name: 'Containers of shop' })
     const rows = within(table).getAllByRole('row').slice(1)
@@ -73,7 +72,7 @@ describe('projects', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('are not started where the machine has no Compose, and it says what to do', async () => {
+  it('cannot be started without Compose, and a hint explains what to do', async () => {
     show({
       'standalone.compose': () =>
         Promise.reject(new AppError('standalone.noCompose', 'There is no Compose on root@h.')),
@@ -81,11 +80,11 @@ describe('projects', () => {
     expect(await screen.findByText('There is no Compose on root@h.')).toBeVisible()
     expect(screen.getByText(/Install Compose on that machine/)).toBeVisible()
     expect(screen.getByRole('button', { name: 'Start a project…' })).toHaveAccessibleDescription(
-      'That machine has no Compose',
+      'Compose is not installed on this host',
     )
   })
 
-  it('stay as they are for a read-only connection', async () => {
+  it('cannot be changed on a read-only connection', async () => {
     show({}, true)
     for (const name of ['Start a project…', 'Update shop…', 'Take shop down…'])
       expect(await screen.findByRole('button', { name })).toHaveAccessibleDescription(
@@ -93,7 +92,7 @@ describe('projects', () => {
       )
   })
 
-  it('say what Compose prints as it comes, and how it ended', async () => {
+  it('show live Compose output', async () => {
     const drawn = show()
     await screen.findByRole('table', { name: 'Containers of shop' })
     drawn.operate(
@@ -110,8 +109,8 @@ describe('projects', () => {
   })
 })
 
-describe('starting one', () => {
-  it('holds what was typed, shows what happens, and then brings it up', async () => {
+describe('starting a project', () => {
+  it('uploads the entered file, shows a preview and starts the project', async () => {
     const drawn = show({
       'standalone.hold': () => ({ id: 'held-1', files: 1, bytes: 20 }),
       'standalone.unset': () => [],
@@ -119,12 +118,12 @@ describe('starting one', () => {
       'actions.run': () => operation({ target: { kind: 'project', id: null, name: 'new' } }),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Start a project…' }))
-    const next = await screen.findByRole('button', { name: 'Look what happens' })
+    const next = await screen.findByRole('button', { name: 'Preview' })
     expect(next).toBeDisabled()
-    await userEvent.type(screen.getByLabelText('Name of the project'), 'a b')
+    await userEvent.type(screen.getByLabelText('Project name'), 'a b')
     expect(screen.getByText(/holds letters, digits/)).toBeVisible()
-    await userEvent.clear(screen.getByLabelText('Name of the project'))
-    await userEvent.type(screen.getByLabelText('Name of the project'), 'new')
+    await userEvent.clear(screen.getByLabelText('Project name'))
+    await userEvent.type(screen.getByLabelText('Project name'), 'new')
     await userEvent.click(screen.getByLabelText('compose.yaml'))
     await userEvent.paste('services: {}')
     await userEvent.click(next)
@@ -155,12 +154,12 @@ describe('starting one', () => {
     await userEvent.click(await screen.findByRole('button', { name: 'Update shop…' }))
     await userEvent.click(await screen.findByLabelText('compose.yaml'))
     await userEvent.paste('services: {}')
-    await userEvent.click(screen.getByRole('button', { name: 'Look what happens' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
     const field = await screen.findByLabelText('REDIS_PASSWORD')
     expect(field).toHaveAttribute('type', 'password')
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.type(field, 'hunter22')
-    await userEvent.click(screen.getByRole('button', { name: 'Look what happens' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
     expect(await screen.findByRole('button', { name: 'Update shop' })).toBeVisible()
     expect(drawn.inputsOf('standalone.unset')).toEqual([
       { connectionId: 'c1', project: 'shop', held: 'held-1' },
@@ -170,15 +169,15 @@ describe('starting one', () => {
     })
   })
 
-  it('says what is wrong with a folder, and keeps what was typed', async () => {
+  it('shows a folder error and keeps the input', async () => {
     show({
       'stacks.readFolder': () => Promise.reject(new AppError('input.invalid', 'There is no /nowhere here.')),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Start a project…' }))
-    await userEvent.type(await screen.findByLabelText('Name of the project'), 'new')
+    await userEvent.type(await screen.findByLabelText('Project name'), 'new')
     await userEvent.click(screen.getByRole('radio', { name: 'Folder' }))
     await userEvent.type(screen.getByRole('textbox', { name: 'Folder' }), '/nowhere')
-    await userEvent.click(screen.getByRole('button', { name: 'Look what happens' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
     expect(await screen.findByText('There is no /nowhere here.')).toBeVisible()
     expect(screen.getByRole('textbox', { name: 'Folder' })).toHaveValue('/nowhere')
   })

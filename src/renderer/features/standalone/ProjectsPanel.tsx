@@ -1,4 +1,4 @@
-// Compose projects of an engine that is in no swarm: what runs, starting one from a Compose file, taking one down.
+// Lists, starts and takes down Compose projects on a Docker host that is not in a swarm.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useRef, useState, useMemo } from 'react'
@@ -25,7 +25,7 @@ import { operationStatus } from '../operations/operationStatus.ts'
 import classes from './Standalone.module.css'
 import { StartProjectDialog } from './StartProjectDialog.tsx'
 
-/** Nothing tells of containers here, so they are read again; milliseconds. */
+/** There is no event stream for these containers, so they are polled. */
 const everyMs = 3000
 
 export function ProjectsPanel({ connection }: { readonly connection: Connection }) {
@@ -48,7 +48,7 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
   const reason =
     blocked ??
     (noCompose?.code === 'standalone.noCompose'
-      ? 'That machine has no Compose'
+      ? 'Compose is not installed on this host'
       : (noCompose?.message ?? null))
   const start = (project?: string) =>
     openDialog(
@@ -84,10 +84,11 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
       {projects.error !== null && projects.data === undefined && (
         <ErrorNotice error={errorData(projects.error)} onRetry={() => void projects.refetch()} />
       )}
-      {projects.isPending && <LoadingRows label="Reading the projects" rows={2} />}
+      {projects.isPending && <LoadingRows label="Loading projects" rows={2} />}
       {projects.data !== undefined && list.length === 0 && (
         <p className={classes.note}>
-          None yet. A Compose file runs on this one machine without a swarm, by its own Compose.
+          No projects yet. You can run a Compose file on this host without a swarm, using the host’s own
+          Compose.
         </p>
       )}
       <ul className={classes.projects}>
@@ -107,7 +108,7 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
   )
 }
 
-/** The newest one about a project of this connection. */
+/** The most recent project operation on this connection. */
 function useProjectOperation(connectionId: string): Operation | null {
   const operations = useOperations()
   return (
@@ -230,7 +231,7 @@ function TakeDownDialog({ connectionId, project, control }: TakeDownDialogProps)
   )
 }
 
-// What Compose prints while it works, as it comes, and how it ended.
+// Shows live Compose output and the final result.
 
 function ProjectOutput({ operation }: { readonly operation: Operation }) {
   const client = useClient()
@@ -241,7 +242,7 @@ function ProjectOutput({ operation }: { readonly operation: Operation }) {
   const text = operation.log.map((line) => line.text).join('\n')
   useEffect(() => {
     const box = lines.current
-    // What came last is what is read, as in a terminal.
+    // Keep the latest output in view, like a terminal.
     if (box !== null && text !== '') box.scrollTop = box.scrollHeight
   }, [text])
   const stop = () => {
@@ -266,7 +267,7 @@ function ProjectOutput({ operation }: { readonly operation: Operation }) {
         )}
       </div>
       {operation.error !== null && <ErrorNotice error={operation.error} />}
-      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls, and the keyboard must reach that */}
+      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- a scrollable region must be focusable */}
       <pre ref={lines} className={classes.lines} tabIndex={0} aria-label="Output">
         {text}
       </pre>

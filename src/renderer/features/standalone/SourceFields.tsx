@@ -1,4 +1,4 @@
-// Where files come from: typed here, chosen on this computer, a folder of Swarmdeck's machine, or a Git repository.
+// Fields for choosing a file source: pasted text, uploaded files, a folder on Swarmdeck's host or a Git repository.
 import { FileButton, Button, SegmentedControl, Textarea } from '@mantine/core'
 import { GitFields } from '../../ui/GitFields.tsx'
 import { PathInput } from '../../ui/PathInput.tsx'
@@ -8,7 +8,7 @@ import classes from './Standalone.module.css'
 
 export type Kind = 'text' | 'files' | 'folder' | 'git'
 
-/** What is typed and chosen so far, of every kind, so that changing the kind loses nothing. */
+/** Holds the values of all source kinds, so that switching between them loses no input. */
 export interface SourceForm {
   readonly kind: Kind
   readonly text: string
@@ -29,7 +29,6 @@ export const emptySource: SourceForm = {
   path: '',
 }
 
-/** Whether there is enough to go on. */
 export function isGiven({ kind, text, files, folder, url }: SourceForm): boolean {
   return {
     text: text.trim() !== '',
@@ -50,9 +49,8 @@ export interface SourceFieldsProps {
   readonly form: SourceForm
   readonly onChange: (part: Partial<SourceForm>) => void
   readonly onError: (error: unknown) => void
-  /** The kinds that are offered. */
   readonly kinds: readonly Kind[]
-  /** Of the text field, as in `compose.yaml`. */
+  /** For example `compose.yaml`. */
   readonly textLabel: string
   readonly placeholder: string
 }
@@ -69,7 +67,7 @@ export function SourceFields({ form, onChange, onError, kinds, textLabel, placeh
   return (
     <>
       <SegmentedControl
-        aria-label="Where the files come from"
+        aria-label="File source"
         value={form.kind}
         onChange={(value) => {
           const kind = kinds.find((each) => each === value)
@@ -119,7 +117,7 @@ export function SourceFields({ form, onChange, onError, kinds, textLabel, placeh
         <PathInput
           kind="folder"
           label="Folder"
-          description="On the machine that Swarmdeck runs on."
+          description="On the computer that runs Swarmdeck."
           placeholder="/home/me/shop"
           value={form.folder}
           onChange={(folder) => onChange({ folder })}

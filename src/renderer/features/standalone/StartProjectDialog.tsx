@@ -1,4 +1,4 @@
-// Starts or updates a Compose project: the files are chosen and held first, then what happens is shown and confirmed.
+// Starts or updates a Compose project. The files are uploaded first, then the user confirms a preview.
 import { Switch, TextInput } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { z } from 'zod'
@@ -21,7 +21,7 @@ import { emptySource, isGiven, SourceFields, type SourceForm } from './SourceFie
 export interface StartProjectDialogProps {
   readonly connectionId: string
   readonly control: DialogControl
-  /** One that is there already and is updated. */
+  /** The existing project to update. */
   readonly project?: string
 }
 
@@ -36,7 +36,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
   })
   const { values } = form
   const { name } = values
-  /** Where variables have no value: the files as they were read, to give them one. */
+  /** Set while the user is prompted for unset variables. */
   const [asked, setAsked] = useState<Asked | null>(null)
   const [held, setHeld] = useState<string | null>(null)
   const hold = async () => {
@@ -57,12 +57,12 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
         form={form}
         onSubmit={hold}
         onCancel={() => setAsked(null)}
-        submitLabel="Look what happens"
+        submitLabel="Preview"
         cancelLabel="Back"
       >
         <p>
-          These have no value, neither in the files nor on that machine. Compose fills in nothing for what
-          stays empty. What is given here is not kept: the next update asks again, unless .env has it.
+          These variables are not set in the files or on the host. Compose uses an empty string for any that
+          you leave blank. Values entered here are not saved, so add them to .env to avoid being asked again.
         </p>
         <VariablesPanel
           source={asked.source}
@@ -82,11 +82,11 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
       form={form}
       onSubmit={hold}
       onCancel={control.close}
-      submitLabel="Look what happens"
+      submitLabel="Preview"
       disabled={!form.isValid || !isGiven(values)}
     >
       <TextInput
-        label="Name of the project"
+        label="Project name"
         placeholder="shop"
         {...form.text('name')}
         disabled={project !== undefined}
@@ -103,7 +103,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
       />
       {values.kind === 'folder' && (
         <Switch
-          label="Send the whole folder, for builds and mounts beside the file"
+          label="Send the whole folder, for builds and relative mounts"
           {...form.checkbox('wholeFolder')}
         />
       )}
@@ -154,8 +154,8 @@ async function sourceFrom(client: Client, form: SourceForm): Promise<StackSource
   }
   const source = sourceOfFiles(files)
   if (source === null)
-    throw new AppError('input.invalid', 'There is no YAML file among them.', {
-      hint: 'Choose the compose file too, as in docker-compose.yml.',
+    throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
+      hint: 'Include the Compose file, for example docker-compose.yml.',
     })
   return source
 }

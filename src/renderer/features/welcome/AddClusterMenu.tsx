@@ -1,4 +1,4 @@
-// The ways to a further cluster, where the start page has no room for them.
+// A compact menu for adding clusters, used when the start page shows a list.
 import { Button, Menu, Modal } from '@mantine/core'
 import {
   IconDeviceDesktopSearch,
@@ -15,7 +15,7 @@ import { useOpenDemo } from './useOpenDemo.ts'
 
 const icon = { size: 15, stroke: 1.6, 'aria-hidden': true } as const
 
-/** @param hasDemo the demo swarm is in the list already */
+/** @param hasDemo whether the demo swarm is already in the list */
 export function AddClusterMenu({ hasDemo }: { readonly hasDemo: boolean }) {
   const dialogs = useConnectionDialogs()
   const setup = useStartSetup()

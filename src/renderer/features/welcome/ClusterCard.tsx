@@ -1,4 +1,4 @@
-// One saved cluster as a card: how it stands, what is in it, or why it is out of reach and what comes next.
+// A card with a saved cluster's status and totals, or its connection error.
 import { useMemo } from 'react'
 import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -82,7 +82,7 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
             </StatusWord>
           </div>
           {problem !== null && link.state === 'connected' && (
-            <p className={classes.trouble}>{problem.hint}</p>
+            <p className={classes.problem}>{problem.hint}</p>
           )}
           {link.state === 'idle' && (
             <div className={`${classes.actions} ${classes.above}`}>
@@ -92,8 +92,8 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
         </>
       )}
       {figures !== null && problem === null && link.state !== 'idle' && !trouble && (
-        <div className={isLive ? undefined : classes.old}>
-          <dl className={classes.figures}>
+        <div className={isLive ? undefined : classes.stale}>
+          <dl className={classes.stats}>
             <Figure label="Nodes" value={formatCount(figures.nodes)} />
             <Figure label="Services" value={formatCount(figures.services)} />
             <Figure
@@ -113,7 +113,7 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
   )
 }
 
-/** The glance's own line while it is of now; the link's word otherwise. */
+/** Shows the health summary while connected, and the connection status otherwise. */
 function glanceWords({ glance }: SavedConnection): string | null {
   if (glance.link.state !== 'connected') return linkStatus(glance.link).word
   return glance.summary
@@ -128,11 +128,11 @@ function Figure({ label, value }: { readonly label: string; readonly value: stri
   )
 }
 
-// The tasks of a cluster as a comb where only their phases are known, not their names.
+// Draws task cells from phase counts, because individual tasks are not loaded here.
 
-/** What has ended is history, not a part of the cluster now. */
+/** Finished tasks are not shown. */
 const present = ['running', 'starting', 'stopping', 'pending', 'failed'] as const
-/** More cells than this could not be told apart on a card. */
+/** More cells than this would be too small on a card. */
 const mostCells = 200
 
 function PhaseComb({ phases, label }: { readonly phases: PhaseCounts; readonly label: string }) {
@@ -157,7 +157,7 @@ function PhaseComb({ phases, label }: { readonly phases: PhaseCounts; readonly l
   return <Comb tasks={tasks} radius={7.1} label={label} />
 }
 
-// A cluster out of reach: since when, how it was last seen, why, and what comes next.
+// Shows when and why a cluster became unreachable, its last known health and the next retry.
 
 interface CardTroubleProps {
   readonly saved: SavedConnection
@@ -179,12 +179,12 @@ function CardTrouble({ saved, error }: CardTroubleProps) {
           {lastSeen}
         </StatusWord>
       </div>
-      <p className={classes.trouble}>
+      <p className={classes.problem}>
         <b>{error.message}</b> {error.hint}
         {link.nextTryAt !== null && (
           <>
             {' '}
-            Next try <Countdown until={link.nextTryAt} />.
+            Retrying <Countdown until={link.nextTryAt} />.
           </>
         )}
       </p>

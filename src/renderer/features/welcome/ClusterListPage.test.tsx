@@ -1,4 +1,3 @@
-// Twenty clusters as a list: the worst first, what is wrong and what helps, and rows that hold still.
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
@@ -56,7 +55,7 @@ const rowOf = (name: string) => screen.getByRole('row', { name: new RegExp(name)
 
 beforeEach(() => localStorage.clear())
 
-it('puts the worst first, then those that wait, then what is well, each by name', async () => {
+it('sorts by severity, then by name', async () => {
   drawCluster(
     <ClusterListPage
       list={[
@@ -74,7 +73,7 @@ it('puts the worst first, then those that wait, then what is well, each by name'
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('says what is wrong, with the way to what helps', async () => {
+it('shows each problem with a link or button to fix it', async () => {
   const page = drawCluster(<ClusterListPage list={[saved('shop', degraded), saved('lyon', lost)]} />)
   expect(rowOf('shop')).toHaveTextContent('web runs 1 of 2 replicas.')
   expect(within(rowOf('shop')).getByRole('link', { name: 'Why?' })).toHaveAttribute(
@@ -85,7 +84,7 @@ it('says what is wrong, with the way to what helps', async () => {
   expect(page.inputsOf('connections.connect')).toEqual([{ id: 'lyon' }])
 })
 
-it('moves no row while the pointer is in the list', async () => {
+it('does not move rows while the pointer is over the list', async () => {
   const before = [saved('alpha'), saved('beta'), saved('gamma')]
   const after = [saved('alpha'), saved('beta'), saved('gamma', degraded)]
   const page = drawCluster(<ClusterListPage list={before} />)
@@ -99,7 +98,7 @@ it('moves no row while the pointer is in the list', async () => {
   expect(rowOf('gamma')).toHaveTextContent('web runs 1 of 2 replicas.')
 })
 
-it('connects all, then asks for one missing password after the other', async () => {
+it('connects all clusters, then prompts for each missing password in turn', async () => {
   const idle = ['a', 'b'].map((name) => saved(name, { link: { state: 'idle' } }))
   const refused = ['a', 'b'].map((name) => saved(name, wrongPassword))
   let tell = (): void => {}
@@ -126,7 +125,7 @@ it('connects all, then asks for one missing password after the other', async () 
   expect(screen.getByText('Connect all').closest('button')).toBeDisabled()
 })
 
-it('keeps how it was sorted', async () => {
+it('remembers the sort order', async () => {
   const list = [saved('beta'), saved('alpha', degraded), saved('gamma', lost)]
   const page = drawCluster(<ClusterListPage list={list} />)
   await userEvent.click(screen.getByRole('button', { name: 'Cluster' }))

@@ -1,4 +1,4 @@
-// Many clusters as a list: the worst first, each with what is wrong, since when, and the disk that fills first.
+// The start page for many clusters: a table sorted by severity, with each cluster's problem and fullest disk.
 import { Button } from '@mantine/core'
 import { IconPlug } from '@tabler/icons-react'
 import { useCallback, useEffect, useMemo, useState } from 'react'
@@ -46,7 +46,7 @@ const facets: readonly Facet<SavedConnection>[] = [
       )
     },
   },
-  { id: 'way', label: 'Reached by', kind: 'menu', of: ({ connection }) => reachedBy(connection) },
+  { id: 'way', label: 'Connection', kind: 'menu', of: ({ connection }) => reachedBy(connection) },
 ]
 
 export function ClusterListPage({ list }: { readonly list: readonly SavedConnection[] }) {
@@ -104,7 +104,7 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
   )
 }
 
-/** Rows that say what is wrong with them. */
+/** Ids of the rows that show a second line with their problem. */
 function useSteadyLines(
   list: readonly SavedConnection[],
   isInUse: boolean,
@@ -114,7 +114,7 @@ function useSteadyLines(
   const [last, setLast] = useState<ReadonlySet<string>>(() => new Set(wanted))
   const next = steadyLines(isInUse ? last : null, new Set(wanted), acted)
   const isSame = next.size === last.size && [...next].every((id) => last.has(id))
-  // Remembered during the render (React's way to keep something of the last one); it settles with the next.
+  // Setting state during render is React's pattern for keeping a previous value. It settles on the next render.
   if (!isSame) setLast(next)
   return isSame ? last : next
 }
@@ -122,7 +122,7 @@ function useSteadyLines(
 const sortKey = 'swarmdeck.sort.Clusters'
 const worstFirst: TableSort = { column: 'status', descending: false }
 
-/** As the user sorted the list last, on this machine. */
+/** The last sort order that the user chose on this computer. */
 function useKeptSort(): TableSort {
   const chosen = useSearchParams()[0].get('sort')
   const [kept] = useState(() => {
@@ -137,13 +137,12 @@ function useKeptSort(): TableSort {
     try {
       localStorage.setItem(sortKey, chosen)
     } catch {
-      // A browser without storage: the choice is simply not remembered.
+      // Without storage, the sort order is not saved.
     }
   }, [chosen])
   return kept === null ? worstFirst : { column: kept.replace(/^-/, ''), descending: kept.startsWith('-') }
 }
 
-/** So many are named in the headline. */
 const named = 3
 
 function Headline({ list }: { readonly list: readonly SavedConnection[] }) {
@@ -177,7 +176,7 @@ interface ConnectAllProps {
   readonly onConnect: (connectionId: string) => void
 }
 
-/** Passwords are asked for at the end, one after the other. */
+/** Prompts for missing passwords afterward, one at a time. */
 function ConnectAll({ list, onConnect }: ConnectAllProps) {
   const { client, connections } = useApi()
   const dialogs = useConnectionDialogs()

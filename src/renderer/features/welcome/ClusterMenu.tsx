@@ -1,4 +1,3 @@
-// What can be done with a saved connection.
 import { ActionIcon, Menu } from '@mantine/core'
 import {
   IconDots,
@@ -20,7 +19,7 @@ import { tellFailure } from '../connections/tellFailure.ts'
 interface ClusterMenuProps {
   readonly connection: Connection
   readonly link: LinkState
-  /** Told that the user connects it. */
+  /** Called when the user clicks Connect. */
   readonly onConnect?: (connectionId: string) => void
 }
 

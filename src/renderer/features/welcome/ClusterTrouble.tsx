@@ -1,4 +1,4 @@
-// What is wrong with a cluster, in one line of the list, and the way to what helps.
+// A one-line description of a cluster's problem, with a link or button to fix it.
 import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { capital } from '../../../shared/text/words.ts'
@@ -13,20 +13,20 @@ interface ClusterTroubleProps {
   readonly onRetry: () => void
 }
 
-/** Nothing where nothing is wrong any more. */
+/** Renders nothing once the problem is resolved. */
 export function ClusterTrouble({ saved, onRetry }: ClusterTroubleProps) {
   const { connection, glance } = saved
   const { link, problem, worst } = glance
   if (link.state === 'failed' || link.state === 'reconnecting')
     return <LinkTrouble saved={saved} error={link.error} nextTryAt={link.nextTryAt} onRetry={onRetry} />
-  if (link.state === 'asking') return <>{link.host} asks for an answer.</>
+  if (link.state === 'asking') return <>{link.host} is waiting for your input.</>
   if (link.state !== 'connected') return null
   if (problem !== null) return <span title={problem.hint}>{problem.message}</span>
   if (worst === null) return null
   const { text, because, remedy } = worst
   const what = worst.link !== null && text.startsWith(worst.link.name) ? text : capital(text)
   return (
-    <span className={classes.trouble} title={remedy ?? undefined}>
+    <span className={classes.problem} title={remedy ?? undefined}>
       <span>
         {what}
         {because === null ? '' : `: ${because}`}.
@@ -52,13 +52,13 @@ interface LinkTroubleProps extends ClusterTroubleProps {
 function LinkTrouble({ saved, error, nextTryAt, onRetry }: LinkTroubleProps) {
   const remedy = useLinkRemedy({ connection: saved.connection, error, onRetry })
   return (
-    <span className={classes.trouble} title={error.hint}>
+    <span className={classes.problem} title={error.hint}>
       <span>
         {error.message}
         {nextTryAt !== null && (
           <>
             {' '}
-            Next try <Countdown until={nextTryAt} />.
+            Retrying <Countdown until={nextTryAt} />.
           </>
         )}
       </span>

@@ -1,4 +1,4 @@
-// Places on this machine that could be added with one press: local engines, docker contexts, Hosts of ~/.ssh/config.
+// Hosts that can be added with one click: local Docker sockets, Docker contexts and ~/.ssh/config entries.
 import { Button, TextInput } from '@mantine/core'
 import {
   IconBrandDocker,
@@ -54,7 +54,7 @@ export function FoundPlaces() {
   )
 }
 
-/** The places alone, with a filter. */
+/** The filterable list without its panel. */
 export function FoundList() {
   const client = useClient()
   const found = useQuery(foundPlacesQuery(client))
@@ -66,8 +66,8 @@ export function FoundList() {
       {places.length > 0 && (
         <div className={classes.filter}>
           <TextInput
-            aria-label="Filter found places"
-            placeholder={`Filter ${formatPlural(places.length, 'found place')}`}
+            aria-label="Filter hosts"
+            placeholder={`Filter ${formatPlural(places.length, 'host')}`}
             leftSection={<IconSearch size={14} stroke={1.6} aria-hidden />}
             value={typed}
             onChange={(event) => setTyped(event.currentTarget.value)}
@@ -75,19 +75,19 @@ export function FoundList() {
         </div>
       )}
       <div className={classes.list}>
-        {found.isPending && <LoadingRows label="Looking for engines, contexts and ssh hosts" />}
+        {found.isPending && <LoadingRows label="Looking for Docker sockets, contexts and SSH hosts" />}
         {found.isError && (
           <ErrorNotice
             error={errorData(found.error)}
-            title="This machine could not be searched."
+            title="Could not search this computer."
             onRetry={() => void found.refetch()}
           />
         )}
         {found.isSuccess && groups.length === 0 && (
           <p className={classes.none}>
             {places.length === 0
-              ? 'No local engine, docker context or ssh host was found on this machine. Add a cluster by its address.'
-              : 'No found place fits that.'}
+              ? 'No Docker socket, Docker context or SSH host was found on this computer. Add a cluster by its address.'
+              : 'No matching hosts.'}
           </p>
         )}
         {groups.map((group) => (
@@ -96,7 +96,7 @@ export function FoundList() {
               {group.title}
               {group.source === 'local' ? '' : ` ${group.places.length}`}
             </h3>
-            <ul className={classes.places}>
+            <ul className={classes.hosts}>
               {group.places.map((place) => (
                 <Place key={`${place.name} ${place.address}`} place={place} />
               ))}
@@ -121,15 +121,15 @@ function Place({ place }: { readonly place: FoundPlace }) {
       await navigate(address.overview(id))
     } catch (error) {
       setBusy(false)
-      // A name that is taken, or an address that lacks something: the form is where it can be put right.
+      // Open the form, so that the user can fix a duplicate name or an incomplete address.
       if (errorData(error).code === 'input.invalid') dialogs.add(place)
       tellFailure(error)
     }
   }
   return (
-    <li className={classes.place}>
+    <li className={classes.host}>
       <Icon size={16} stroke={1.6} aria-hidden />
-      <div className={classes.words}>
+      <div className={classes.text}>
         <div className={classes.name}>{place.name}</div>
         <div className={classes.address} title={place.address}>
           {place.address}

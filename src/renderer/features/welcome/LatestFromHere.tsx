@@ -1,4 +1,4 @@
-// The newest entries of the audit log, of all clusters: what was done from here.
+// The latest audit log entries across all clusters.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { auditQuery } from '../../api/queries.ts'
@@ -13,7 +13,7 @@ export function LatestFromHere() {
   const audit = useQuery(auditQuery(client, null, shown))
   if (audit.data === undefined || audit.data.length === 0) return null
   return (
-    <Panel title="Done from here" flush>
+    <Panel title="Recent activity" flush>
       <ul className={classes.rows}>
         {audit.data.map((entry) => (
           <AuditRow key={entry.id} entry={entry} withCluster />

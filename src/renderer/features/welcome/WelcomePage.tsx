@@ -1,4 +1,4 @@
-// All clusters at a glance, and the ways to add one.
+// The start page: an overview of all clusters, with options to add one.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
@@ -23,7 +23,7 @@ import { ClusterListPage } from './ClusterListPage.tsx'
 import { useOpenDemo } from './useOpenDemo.ts'
 import classes from './WelcomePage.module.css'
 
-/** More clusters than this are a list. */
+/** With more clusters than this, the page shows a table instead of cards. */
 const mostCards = 6
 
 export function WelcomePage() {
@@ -43,9 +43,9 @@ export function WelcomePage() {
       </div>
       <div className={classes.main}>
         {error !== null && <ErrorNotice error={error} title="Your clusters could not be read." />}
-        {list === null && error === null && <LoadingRows label="Reading your clusters" />}
+        {list === null && error === null && <LoadingRows label="Loading your clusters" />}
         {isFirst && !isAdmin && !isPending && (
-          <EmptyState title="No clusters">An admin chooses the clusters that your token shows.</EmptyState>
+          <EmptyState title="No clusters">Ask an admin to give your token access to a cluster.</EmptyState>
         )}
         {isFirst && isAdmin && (
           <>
@@ -77,7 +77,7 @@ export function WelcomePage() {
   )
 }
 
-// The way in for whoever has no swarm at hand: a simulated one, marked as such everywhere.
+// Invites users without a swarm to try the simulated one.
 
 function DemoInvitation({ isFirst = false }: { readonly isFirst?: boolean }) {
   const dialogs = useConnectionDialogs()
@@ -101,13 +101,11 @@ function DemoInvitation({ isFirst = false }: { readonly isFirst?: boolean }) {
         </g>
       </svg>
       <div className={classes.heroWords}>
-        <h2>
-          {isFirst ? 'Reach a swarm, or look around in a simulated one' : 'Look around in a demo swarm'}
-        </h2>
+        <h2>{isFirst ? 'Connect to a swarm, or explore the demo' : 'Explore a demo swarm'}</h2>
         <p>
           {isFirst
-            ? 'Add a cluster from the places found on this machine or by its address; nothing is installed on it. The demo swarm runs inside Swarmdeck: tasks start, fail and move, and everything can be tried without harm.'
-            : 'It runs inside Swarmdeck: tasks start, fail and move, and everything can be tried without harm.'}
+            ? 'To add a cluster, connect to a manager, one of the servers that control the swarm. Pick a host found on this computer or enter an address; nothing is installed on it. The demo swarm is simulated inside Swarmdeck, so you can safely try everything.'
+            : 'It is simulated inside Swarmdeck. Tasks start, fail and move, and you can safely try everything.'}
         </p>
       </div>
       <div className={classes.heroActions}>

@@ -1,4 +1,3 @@
-// The columns of the list of clusters.
 import { address } from '../../api/addresses.ts'
 import type { SavedConnection } from '../../api/cluster.ts'
 import { Dash, UnknownValue } from '../../ui/Dash.tsx'
@@ -18,7 +17,6 @@ import { ClusterMenu } from './ClusterMenu.tsx'
 import { groupOf, groups } from './clusterStanding.ts'
 import classes from './ClusterList.module.css'
 
-/** @param onConnect the user connects one of them */
 export const clusterColumns = (
   onConnect: (connectionId: string) => void,
 ): readonly Column<SavedConnection>[] => [
@@ -70,7 +68,7 @@ export const clusterColumns = (
   },
   {
     id: 'address',
-    label: 'Reached by',
+    label: 'Connection',
     width: 250,
     grow: true,
     priority: 2,
@@ -90,7 +88,7 @@ export const clusterColumns = (
     highestFirst: true,
     sortBy: ({ glance }) => (glance.since === null ? null : Date.parse(glance.since)),
     cell: ({ glance }) =>
-      glance.since === null ? <Dash label="no trouble" /> : <RelativeTime at={glance.since} />,
+      glance.since === null ? <Dash label="no problems" /> : <RelativeTime at={glance.since} />,
   },
   {
     id: 'actions',
@@ -108,22 +106,20 @@ export const clusterColumns = (
 type GlanceProps = Pick<SavedConnection, 'glance'>
 
 function Nodes({ glance: { figures, link } }: GlanceProps) {
-  if (figures === null) return <Dash label="not known" />
+  if (figures === null) return <Dash label="unknown" />
   if (link.state !== 'connected')
     return <span className={typography.faint}>{formatCount(figures.nodes)} when last seen</span>
   if (figures.ready === figures.nodes) return formatCount(figures.nodes)
   return <ReplicaBar running={figures.ready} desired={figures.nodes} noun="nodes" />
 }
 
-/** Disks are measured once a minute; three readings later the figure is history. */
+/** Disks are measured once a minute, so a value is stale after three missed readings. */
 const oldMs = 3 * 60_000
 
 function FullestDisk({ glance: { fullestDisk } }: GlanceProps) {
   const now = useNow()
   if (fullestDisk === null)
-    return (
-      <UnknownValue reason="Disks are measured a minute after the start, and while somebody looks at the cluster." />
-    )
+    return <UnknownValue reason="Disks are measured a minute after startup and while the cluster is open." />
   const { node, percent, at } = fullestDisk
   const isOld = now - Date.parse(at) > oldMs
   return (

@@ -1,4 +1,4 @@
-// How a cluster stands among many: its group, its place in the order, and the headline over all. Pure.
+// Groups clusters by status for sorting, filtering and the page headline.
 import { assertNever } from '../../../shared/errors.ts'
 import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -6,10 +6,10 @@ import { formatPlural } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
 import { glanceStatus, glanceSummary } from '../../../shared/model/connectionStatus.ts'
 
-/** The worst first. */
+/** Most severe first. */
 export const groups = [
   'Failing',
-  'Waits for you',
+  'Needs input',
   'Degraded',
   'Connecting',
   'Not connected',
@@ -19,7 +19,7 @@ export type Group = (typeof groups)[number]
 
 export const groupStatus: Readonly<Record<Group, Status>> = {
   Failing: 'bad',
-  'Waits for you': 'hold',
+  'Needs input': 'hold',
   Degraded: 'warn',
   Connecting: 'busy',
   'Not connected': 'idle',
@@ -32,9 +32,9 @@ export function groupOf(glance: ConnectionGlance): Group {
     case 'bad':
       return 'Failing'
     case 'hold':
-      return 'Waits for you'
+      return 'Needs input'
     case 'warn':
-      return glance.link.state === 'connected' ? 'Degraded' : 'Waits for you'
+      return glance.link.state === 'connected' ? 'Degraded' : 'Needs input'
     case 'busy':
       return 'Connecting'
     case 'ok':
@@ -47,7 +47,7 @@ export function groupOf(glance: ConnectionGlance): Group {
 export const needsAttention = (glance: ConnectionGlance): boolean =>
   groups.indexOf(groupOf(glance)) < groups.indexOf('Connecting')
 
-/** As in `5 of 20 clusters need attention`. */
+/** For example `5 of 20 clusters need attention`. */
 export function headline(glances: readonly ConnectionGlance[]): string {
   const troubled = glances.filter(needsAttention).length
   const all = formatPlural(glances.length, 'cluster')
@@ -56,7 +56,7 @@ export function headline(glances: readonly ConnectionGlance[]): string {
   return `No cluster needs attention: ${glanceSummary(glances)}.`
 }
 
-/** The way to it, to filter by: those behind one bastion belong together. */
+/** Used as a filter value. Clusters behind the same bastion share one. */
 export function reachedBy({ endpoint }: Pick<Connection, 'endpoint'>): string {
   switch (endpoint.kind) {
     case 'ssh':

@@ -1,4 +1,3 @@
-// Places found on this machine are grouped by source and narrowed by what is typed.
 import { expect, test } from 'vitest'
 import type { FoundPlace } from '../../../shared/model/connection.ts'
 import { foundGroups } from './foundGroups.ts'
@@ -16,14 +15,14 @@ const places = [
   place('sshConfig', 'nas', 'admin@10.20.0.40:2222'),
 ]
 
-test('this machine comes first, then contexts, then ssh hosts', () => {
+test('lists local sockets first, then contexts, then SSH hosts', () => {
   expect(foundGroups(places, '').map((group) => [group.title, group.places.length])).toEqual([
-    ['On this machine', 1],
+    ['On this computer', 1],
     ['~/.ssh/config', 2],
   ])
 })
 
-test('every word typed must be in the name or the address', () => {
+test('requires every word of the filter to match the name or the address', () => {
   const names = (typed: string) =>
     foundGroups(places, typed).flatMap((group) => group.places.map((each) => each.name))
   expect(names('FRA bastion')).toEqual(['fra-mgr-1'])

@@ -1,4 +1,4 @@
-// The places found on this machine, filtered and grouped by where they were found. Pure.
+// Filters the hosts found on this computer and groups them by source.
 import type { FoundPlace } from '../../../shared/model/connection.ts'
 
 export interface FoundGroup {
@@ -8,12 +8,12 @@ export interface FoundGroup {
 }
 
 const titles: readonly (readonly [FoundPlace['source'], string])[] = [
-  ['local', 'On this machine'],
+  ['local', 'On this computer'],
   ['context', 'Docker contexts'],
   ['sshConfig', '~/.ssh/config'],
 ]
 
-/** Groups without a place are left out. Every word typed must be in the name or the address. */
+/** Omits empty groups. Every word of the filter must appear in the name or the address. */
 export function foundGroups(places: readonly FoundPlace[], typed: string): readonly FoundGroup[] {
   const words = typed.toLowerCase().split(/\s+/).filter(Boolean)
   const fits = ({ name, address }: FoundPlace) => {

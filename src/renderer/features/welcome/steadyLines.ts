@@ -1,9 +1,9 @@
-// Which rows have a second line: while the list is in use, none gets or loses one, so that no row moves away from the pointer.
+// Decides which rows show a second line. The set is frozen while the list is in use, so that rows do not shift.
 
 /**
- * @param shown those that have one on the screen; null where nothing is held
- * @param wanted those that have something to say
- * @param free rows that the user acts on: these follow at once
+ * @param shown rows that currently have a second line, or null if the list is not frozen
+ * @param wanted rows that have a problem to show
+ * @param touched rows that the user acted on, which get their line immediately
  */
 export function steadyLines(
   shown: ReadonlySet<string> | null,

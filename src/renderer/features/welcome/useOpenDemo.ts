@@ -5,7 +5,7 @@ import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { tellFailure } from '../connections/tellFailure.ts'
 
-/** A failure is told in a notice. */
+/** Errors are shown as notifications. */
 export function useOpenDemo(): { readonly openDemo: () => Promise<void>; readonly busy: boolean } {
   const client = useClient()
   const navigate = useNavigate()
