@@ -1,5 +1,5 @@
-// For lab tests: a program of its own that begins an action and is killed in the middle of it. Its argument is JSON: the data
-// folder, the lab as far as it is needed, the action, and which of its steps is the middle. It prints a line when it is there.
+// The child process of `killDuringStep`. It starts the action in its JSON argument, prints a line when the
+// given step is running, and waits to be killed.
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
@@ -13,7 +13,7 @@ const given = z
     address: z.string(),
     hostKey: z.string(),
     action,
-    /** Counted from 0. */
+    /** Zero-based. */
     step: z.number().int(),
   })
   .parse(JSON.parse(process.argv[2] ?? ''))

@@ -1,10 +1,8 @@
-// For tests of what becomes true after a while.
-
 /**
- * Tries until it holds; the last failure where it never does. Resolves with how long it took.
+ * Retries `check` until it passes, and returns the elapsed milliseconds. On timeout, throws the last error.
  *
- * @param within milliseconds. Two minutes where nothing is said: on a busy machine a leader may decide nothing for a minute and
- *   a half after it has let a manager in, and no test's speed is judged
+ * @param timeoutMs the default is generous, because on a busy host a leader can stall for 90 seconds after
+ *   a manager joins
  */
 export async function eventually(check: () => void | Promise<void>, within = 120_000): Promise<number> {
   const began = Date.now()

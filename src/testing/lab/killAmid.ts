@@ -1,4 +1,4 @@
-// For lab tests: a program that dies in the middle of what it does, as by kill -9 or a power cut.
+// Simulates a crash: runs an action in a separate Swarmdeck process and sends it SIGKILL.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -31,7 +31,9 @@ export async function killAmid(
   })
   await new Promise<void>((resolve, reject) => {
     child.stdout.once('data', () => resolve())
-    child.once('exit', (code) => reject(new Error(`it ended by itself: ${code}`)))
+    child.once('exit', (code) =>
+      reject(new Error(`The process exited with code ${code} before it could be killed.`)),
+    )
   })
   child.removeAllListeners('exit')
   const exited = once(child, 'exit')

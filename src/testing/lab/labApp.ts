@@ -1,4 +1,4 @@
-// For lab tests: the whole application on the lab's swarm, its operations awaited, and the docker CLI of each machine.
+// The complete app connected to the shared lab swarm, with helpers that wait for operations.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { endpoint as endpointSchema, type EndpointInput } from '../../shared/model/connection.ts'
@@ -15,22 +15,21 @@ export interface LabApp {
   readonly connectionId: string
   preview(input: ActionInput): Promise<ActionPreview>
   run(input: ActionInput): Promise<Operation>
-  /** As it is now. */
+  /** Returns the operation's current state. */
   get(operation: Operation): Promise<Operation>
-  /** Waits for a state of it. @param within milliseconds */
   until(operation: Operation, done: (now: Operation) => boolean, within?: number): Promise<Operation>
-  /** Runs it to its end, whatever that is. */
+  /** Resolves when the operation finishes, even if it fails. */
   ended(input: ActionInput, within?: number): Promise<Operation>
-  /** Asks it to stop; resolves once it has. */
+  /** Resolves once the operation has stopped. */
   stop(operation: Operation): Promise<Operation>
-  /** Whether a text was written down anywhere: in the log, the audit log, or whatever else lies in the data folder. */
+  /** Whether the text appears in the log, the audit log or any other file in the data folder. */
   wroteDown(text: string): boolean
   close(): Promise<unknown>
 }
 
 /**
- * @param trusted the nodes whose host keys are known, so that links to them work; node1 is the connection's
- * @param worksInBackground whether it does what is done while nobody looks
+ * @param trusted the nodes whose host keys are trusted. The cluster connection goes to node1.
+ * @param worksInBackground whether background jobs, such as alerts and rules, run
  */
 export const labApp = (
   trusted: readonly number[] = [1, 2, 3],
@@ -44,7 +43,7 @@ export const labApp = (
     deps,
   )
 
-/** The same for a swarm elsewhere. @param keys host keys that are known */
+/** Like `labApp`, for any endpoint. @param keys the host keys to trust */
 export async function appAt(
   endpointOf: () => EndpointInput,
   keys: () => ReadonlyArray<{ readonly host: string; readonly port: number; readonly key: string }>,
@@ -107,6 +106,6 @@ export const told = ({ steps, log }: Operation): string =>
     ...log.map(({ text }) => `  ${text}`),
   ].join('\n')
 
-/** `docker …` on a machine of the lab; throws where it fails. */
+/** Runs the Docker CLI on a lab node. Throws if the command fails. */
 export const dockerOn = (node: number, ...words: string[]): string =>
   labScript('exec', `node${node}`, 'docker', ...words).trim()

@@ -1,4 +1,4 @@
-// For lab tests: a link to the lab's first manager as the app itself opens it, and the docker CLI there to compare with.
+// A Docker connection to the lab's first manager, and the Docker CLI on that node to compare results with.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdtempSync, readFileSync } from 'node:fs'
@@ -11,12 +11,12 @@ import { lab, labNet } from './labMachines.ts'
 export const registry = 'registry.lab:5000'
 const run = promisify(execFile)
 
-/** Runs `docker …` on the first node and gives what it prints. */
+/** Runs the Docker CLI on node1 and returns its output. */
 export async function dockerCli(...args: string[]): Promise<string> {
   return labShell(['docker', ...args].map((arg) => `'${arg.replaceAll("'", `'\\''`)}'`).join(' '))
 }
 
-/** Runs a line of shell on the first node and gives what it prints. */
+/** Runs a shell command on node1 and returns its output. */
 export async function labShell(line: string): Promise<string> {
   const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
   const { stdout } = await run(
@@ -27,7 +27,7 @@ export async function labShell(line: string): Promise<string> {
   return stdout.trim()
 }
 
-/** A link of its own to node1; close it. */
+/** Opens a new connection to node1. The caller must close it. */
 export function labConnection(): EngineConnection {
   const blob = readFileSync(join(lab, 'node1', 'host_key.pub'), 'utf8').split(' ')[1] ?? ''
   const hash = createHash('sha256').update(Buffer.from(blob, 'base64')).digest('base64').replace(/=+$/, '')

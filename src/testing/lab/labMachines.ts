@@ -1,4 +1,4 @@
-// For lab tests: the lab's machines as endpoints, with their host keys trusted, and its script to cut and kill them.
+// Endpoints and host keys of the shared lab's hosts, and wrappers for lab.sh.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,10 +14,10 @@ export const hasLab = lab !== '' && labNet !== ''
 
 export const addressOfNode = (node: number): string => `${labNet}.${10 + node}`
 
-/** Runs lab.sh, as in `labScript('cut', 'node3')`; gives what it prints. */
+/** Runs lab.sh and returns its output, for example `labScript('cut', 'node3')`. */
 export const labScript = (...words: string[]): string => labInput('', ...words)
 
-/** The same with something on its standard input. */
+/** Like `labScript`, with data on stdin. */
 export const labInput = (input: string | Uint8Array, ...words: string[]): string =>
   execFileSync(join(import.meta.dirname, '../../../e2e/lab/lab.sh'), words, {
     env: { ...process.env, LAB: lab },
@@ -26,7 +26,7 @@ export const labInput = (input: string | Uint8Array, ...words: string[]): string
     stdio: ['pipe', 'pipe', 'ignore'],
   })
 
-/** Runs a command on a node, as if root logged in there; whether it succeeded is not asked. */
+/** Runs a command as root on a node. Returns an empty string if the command fails. */
 export function tryOn(node: number, ...words: string[]): string {
   try {
     return labScript('exec', `node${node}`, ...words)
@@ -37,7 +37,7 @@ export function tryOn(node: number, ...words: string[]): string {
 
 type SshPart = Partial<Extract<EndpointInput, { kind: 'ssh' }>>
 
-/** root with the lab's key on a node, unless told otherwise. */
+/** Logs in as root with the lab's key by default. */
 export function sshTo(node: number, more: SshPart = {}): SshEndpoint {
   const parsed = endpoint.parse({
     kind: 'ssh',
@@ -46,11 +46,11 @@ export function sshTo(node: number, more: SshPart = {}): SshEndpoint {
     auth: { kind: 'key', path: join(lab, 'id_ed25519') },
     ...more,
   })
-  if (parsed.kind !== 'ssh') throw new Error('an SSH endpoint was asked for')
+  if (parsed.kind !== 'ssh') throw new Error('Expected an SSH endpoint.')
   return parsed
 }
 
-/** `ssh-ed25519 AAAA…`. */
+/** Returns the public key as `ssh-ed25519 AAAA…`. */
 export function hostKeyOfNode(node: number): string {
   const [type = '', base64 = ''] = readFileSync(join(lab, `node${node}`, 'host_key.pub'), 'utf8').split(' ')
   return `${type} ${base64}`

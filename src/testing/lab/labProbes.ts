@@ -1,4 +1,4 @@
-// For lab tests: the probes on hosts of a lab, and remedies run on them as the set-up runs them.
+// Runs the setup's server probes and suggested fixes on lab hosts.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import type { ReachMachine } from '../../main/features/nodes/network/reachAll.ts
 
 const never = new AbortController().signal
 
-/** Owns the ways to the hosts of a lab. */
+/** Keeps its SSH connections open until `close`. */
 export class LabProbes {
   readonly #lab: FreshLab
   readonly #folder = mkdtempSync(join(tmpdir(), 'swarmdeck-probe-'))
@@ -24,7 +24,10 @@ export class LabProbes {
     this.#lab = lab
   }
 
-  /** As root with the lab's key; `guest` has no group and no root. @param keyOf whose host key is expected */
+  /**
+   * @param user `root` uses the lab's key. `guest` is not in the docker group and has no sudo.
+   * @param hostKeyNode the node whose host key is pinned
+   */
   host(node: string, user: 'root' | 'guest' = 'root', keyOf = node): Host {
     const endpoint = { ...this.#lab.ssh(node), user, hostKey: this.#lab.fingerprint(keyOf) }
     const deps = localDeps(this.#folder)
@@ -53,9 +56,9 @@ export class LabProbes {
     return { machineId: node, state: 'done', step: '', at: null, facts, findings: [...findings] }
   }
 
-  /** One shell that stops at the first failure, as root. Answers what it printed. */
+  /** Runs the commands as root in one shell that stops at the first failure, and returns the output. */
   async run(remedy: Remedy | undefined): Promise<string> {
-    if (remedy?.runnable !== true) throw new Error(`not offered to be run: ${JSON.stringify(remedy)}`)
+    if (remedy?.runnable !== true) throw new Error(`The fix is not runnable: ${JSON.stringify(remedy)}`)
     const shell = await this.host(remedy.machineId).shell(never)
     return shell.must(['set -e', ...remedy.commands].join('\n'), { signal: never, asRoot: true })
   }
@@ -68,7 +71,7 @@ export class LabProbes {
     return { id: node, name: node, host, facts, address, manager: node === 'node1', member: false, ...more }
   }
 
-  /** The last word on each way. */
+  /** Returns the final result for each source, target and port. */
   async reach(
     machines: readonly ReachMachine[],
     onProbe: (probe: ReachProbe) => void = () => {},

@@ -1,4 +1,4 @@
-// For lab tests: an app whose repository holds one page, written, looked at and deployed as a user would.
+// A temporary Git repository with a one-page app, and helpers to deploy it.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,19 +13,18 @@ type Deploy = Extract<ActionInput, { kind: 'app.deploy' }>
 
 export interface LabRepository {
   readonly folder: string
-  /** Runs git there. */
   readonly git: (...words: string[]) => string
-  /** Commits another text of the page, which the app answers with at /page.txt. */
+  /** Commits the text that the app serves at /page.txt. */
   readonly write: (page: string) => void
-  /** Commits files by their paths. */
+  /** `files` maps paths to contents. */
   readonly commit: (message: string, files: Readonly<Record<string, string>>) => void
   readonly wish: (more: Wish) => Promise<Deploy>
-  /** Deploys what was written last, to its good end. */
+  /** Deploys the latest commit and expects the deploy to succeed. */
   readonly deploy: (more?: Wish) => Promise<Operation>
   readonly remove: () => void
 }
 
-/** @param app its name @param lab asked when it is needed first */
+/** @param lab a getter, so that the repository can be created before the app has started */
 export function labRepository(app: string, lab: () => LabApp): LabRepository {
   const folder = mkdtempSync(join(tmpdir(), 'app-'))
   const git = (...words: string[]): string =>

@@ -1,6 +1,6 @@
-// For tests: shell scripts that stand in for the service on a lab machine, which has no systemd.
+// Shell scripts that simulate Swarmdeck's systemd service on a lab host, which has no systemd.
 
-/** Writes the files that the service has, and starts its process. @param program the script of the browser host */
+/** Writes the service's files and starts its process. @param program the path of the server's entry point */
 export const startService = (program: string): string => `
 set -e
 mkdir -p /var/lib/swarmdeck /etc/systemd/system ~/.ssh

@@ -1,10 +1,10 @@
-// For lab tests: stacks as the docker CLI deploys and removes them on the lab's first manager.
+// Deploys and removes stacks with the Docker CLI on the lab's first manager.
 import { expect } from 'vitest'
 import { labScript, tryOn } from './labMachines.ts'
 import { dockerOn } from './labApp.ts'
 import { eventually } from './eventually.ts'
 
-/** Resolves once the last of its networks is gone, which is when its name is free again. */
+/** Resolves once the stack's last network is gone, because only then can its name be reused. */
 export async function removeStack(stack: string): Promise<void> {
   await eventually(() => {
     tryOn(1, 'docker', 'stack', 'rm', stack)
@@ -12,7 +12,7 @@ export async function removeStack(stack: string): Promise<void> {
   }, 90_000)
 }
 
-/** `docker stack deploy` of `stack.yml`, with the other files beside it. */
+/** Copies the files to one folder on node1 and deploys `stack.yml` from it. */
 export function deployByCli(
   stack: string,
   files: Readonly<Record<string, string>>,

@@ -1,5 +1,4 @@
-// For lab tests: the whole application over a lab of its own, with a connection to any machine of it, and a second start
-// on the same data folder.
+// The complete app on a dedicated lab. It can connect to any node, and restart with the same data folder.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,13 +15,11 @@ import { told } from './labApp.ts'
 export interface LabProgram {
   readonly app: App
   readonly context: HandlerContext
-  /** All that was logged, a line each. */
   readonly logged: readonly string[]
-  /** A connection to that machine, saved once; its key and those of all machines that are up are trusted. */
+  /** Returns the ID of a saved connection to the node, and trusts the host keys of all running nodes. */
   connect(node: string): Promise<string>
   preview(connectionId: string, input: ActionInput): ReturnType<App['handlers']['actions']['preview']>
   run(connectionId: string, input: ActionInput): Promise<Operation>
-  /** @param within milliseconds */
   until(operation: Operation, done: (now: Operation) => boolean, within?: number): Promise<Operation>
   ended(connectionId: string, input: ActionInput, within?: number): Promise<Operation>
   stop(operation: Operation): Promise<Operation>
@@ -33,7 +30,7 @@ export interface LabProgram {
 export const freshFolder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-raft-'))
 export const removeFolder = (folder: string): void => rmSync(folder, { recursive: true, force: true })
 
-/** @param folder the data folder: what a program before kept there is known */
+/** @param folder the data folder. Reuse it to simulate a restart. */
 export async function openLabProgram(
   lab: Pick<FreshLab, 'folder' | 'address' | 'ssh' | 'lab'>,
   folder: string,
@@ -49,7 +46,7 @@ export async function openLabProgram(
       await connections.trustHostKey(key, context)
     }
   }
-  // As a reader would who is told that the link is being restored: an engine here was started again a moment ago.
+  // Retry while the connection is being restored, as a user would. These tests restart Docker often.
   const run = async (connectionId: string, input: ActionInput): Promise<Operation> => {
     const deadline = Date.now() + 150_000
     for (;;) {
@@ -95,7 +92,7 @@ export async function openLabProgram(
   }
 }
 
-/** Whether a step is under way. */
+/** Matches an operation while a step with this title is running. */
 export const at =
   (title: RegExp) =>
   ({ steps }: Operation): boolean =>

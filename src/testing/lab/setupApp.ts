@@ -1,4 +1,4 @@
-// For lab tests: the set-up room on real machines, with the program around it as it is.
+// The setup feature with its real dependencies, for tests on lab hosts.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,6 @@ import { checkedDraft, type Program } from '../setup/programFixture.ts'
 import { setupTable } from '../../main/features/setup/setupTable.ts'
 import { Setups } from '../../main/features/setup/setups.ts'
 
-/** One run of the program; several one after the other work on the same folder. */
 export interface LabProgram extends Program {
   readonly clusters: Clusters
   readonly nodeLinks: AllNodeLinks
@@ -27,8 +26,8 @@ export interface LabProgram extends Program {
 }
 
 /**
- * Opens the program on a folder of its own, or on that of an earlier run.
- * @param onStep hears at once of each step that begins or ends; the one that begins has asked nothing then
+ * Reuse the folder of an earlier instance to simulate a restart.
+ * @param onStep called synchronously when a step starts or finishes, before a starting step sends any request
  */
 export async function openProgram(
   folder: string,
@@ -40,8 +39,8 @@ export async function openProgram(
     secrets: {
       persistent: false,
       reason: 'tests',
-      seal: () => Promise.reject(new Error('never asked')),
-      open: () => Promise.reject(new Error('never asked')),
+      seal: () => Promise.reject(new Error('Unexpected call.')),
+      open: () => Promise.reject(new Error('Unexpected call.')),
     },
     log: () => {},
   })
@@ -91,7 +90,7 @@ export async function openProgram(
 export const freshFolder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-setup-'))
 export const removeFolder = (folder: string): void => rmSync(folder, { recursive: true, force: true })
 
-/** A checked draft of these hosts of the lab; the first ones become managers. */
+/** Creates and checks a setup draft. The first `managers` nodes become managers. */
 export const labDraft = (
   program: Program,
   lab: FreshLab,
@@ -104,12 +103,12 @@ export const labDraft = (
     id: node,
     way: { kind: 'own' as const, endpoint: lab.ssh(node) },
   }))
-  // The image of the lab that has sh, nc and httpd.
+  // This lab image has sh, nc and httpd.
   const given = { machines, verifyImage: 'registry.lab:5000/web:1.0' }
   return checkedDraft(program, nodes, managers, { ...given, ...more }, connectionId)
 }
 
-/** After a test that failed: the next one begins on sound machines all the same. */
+/** Starts and reconnects the nodes, so that a failed test does not break the next one. */
 export async function powerOn(lab: FreshLab, nodes: readonly string[]): Promise<void> {
   for (const node of nodes) {
     await lab.lab('start', node).catch(() => {})
@@ -117,6 +116,6 @@ export async function powerOn(lab: FreshLab, nodes: readonly string[]): Promise<
   }
 }
 
-/** What failed, as `Join node4 as a worker: …`. */
+/** Formats each failed step as `title: detail`. */
 export const failed = ({ steps }: Operation): string[] =>
   steps.filter(({ state }) => state === 'failed').map(({ title, detail }) => `${title}: ${detail}`)

@@ -1,4 +1,4 @@
-// For tests on the virtual machine (e2e/lab/vm-lab.sh), whose kernel has NFS and IPVS: the application on its swarm.
+// Helpers for tests on the virtual machine (e2e/lab/vm-lab.sh), whose kernel supports NFS and IPVS.
 import { execFileSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { join } from 'node:path'
@@ -11,11 +11,11 @@ const folder = process.env['SWARMDECK_VM'] ?? ''
 const machine = process.env['SWARMDECK_VM_ADDRESS'] ?? '10.76.0.2'
 export const hasVm = folder !== ''
 
-/** The NFS server, which is the machine itself, as its nodes reach it. */
+/** The VM itself is the NFS server. This is its address as seen from the nodes. */
 export const nfsServer = '10.77.0.1'
 export const nodeAddress = (node: number): string => `10.77.0.${10 + node}`
 
-/** Runs a command in the machine; throws where it fails. */
+/** Runs a command in the VM. Throws if the command fails. */
 export const inVm = (...words: string[]): string =>
   execFileSync(
     'ssh',
@@ -45,13 +45,13 @@ export const tryInVm = (...words: string[]): string => {
   }
 }
 
-/** `docker …` on a node. */
+/** Runs the Docker CLI on a node inside the VM. */
 export const dockerIn = (node: number, ...words: string[]): string =>
   inVm('lab.sh', 'exec', `node${node}`, 'docker', ...words)
 
 const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ').trim()
 
-/** Over the machine as a jump host, as a swarm behind a bastion is reached. */
+/** Connects to the VM's swarm, with the VM as a jump host. */
 export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
   const login = { user: 'root', auth: { kind: 'key', path: join(folder, 'id_ed25519') } } as const
   const lab = await appAt(
@@ -73,13 +73,14 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
     deps,
   )
   const { connectionId, context, app } = lab
-  // An emulated machine takes its time over a handshake: the links stand before anything is judged.
+  // SSH handshakes are slow under emulation, so open all node connections before the tests start.
   await eventually(async () => {
-    // The links know the nodes from the live picture.
+    // This request loads the cluster state, which the node connections need.
     await app.handlers.volumes.image({ connectionId }, context)
     const links = await app.handlers.nodes.testLink({ connectionId }, context)
     const failed = links.find(({ state }) => state.state !== 'ready')
-    if (links.length < 3 || failed !== undefined) throw new Error(`no link yet: ${JSON.stringify(failed)}`)
+    if (links.length < 3 || failed !== undefined)
+      throw new Error(`The nodes are not connected yet: ${JSON.stringify(failed)}`)
   }, 600_000)
   return lab
 }
@@ -87,7 +88,7 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
 /** Where `addExport` puts its exports. They are for NFS version 3, because they are outside of the root export. */
 const EXTRA_EXPORTS = '/srv/extra'
 
-/** Exports a new, empty file system of 32 MiB until the next `sweepVm`. @returns its path */
+/** Exports a new, empty file system of 32 MiB until the next `cleanVm`. @returns its path */
 export function addExport(name: string, options: string): string {
   const path = `${EXTRA_EXPORTS}/${name}`
   const fsid = randomInt(100, 1_000_000)
@@ -119,7 +120,7 @@ const SWEEP_NODE = [
   'left',
 ].join('; ')
 
-/** Removes all that a test may have made. The firewall comes first, because a hung share blocks Docker. */
+/** Removes everything that a test created. Opens the firewall first, because a hung share blocks Docker. */
 export async function sweepVm(): Promise<void> {
   inVm('iptables', '-F', 'INPUT')
   onNode(1, 'docker service ls -q | xargs -r docker service rm')
@@ -134,7 +135,6 @@ export async function sweepVm(): Promise<void> {
 const onNode = (node: number, script: string): string =>
   inVm('lab.sh', 'exec', `node${node}`, 'sh', '-c', script)
 
-/** How long anything may take there, in milliseconds. */
 export const patience = 480_000
-/** Has a shell, and is on the machine already. */
+/** Has a shell, and is preloaded in the VM. */
 export const image = 'registry.lab:5000/web:1.0'

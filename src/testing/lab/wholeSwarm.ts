@@ -1,4 +1,4 @@
-// Before each file of lab tests: the swarm they share is as it was formed, whatever the file before left behind.
+// Resets the shared swarm before each lab test file, in case the previous file left it broken.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { beforeAll } from 'vitest'

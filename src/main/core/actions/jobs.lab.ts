@@ -42,7 +42,7 @@ describe.skipIf(!hasLab)('jobs', () => {
   const success = { status: 200, json: { data: { state: 'converged' } } }
 
   it(
-    'a deploy has the result of its own run, whatever the run before did',
+    'a deploy reports the result of its own run, not the previous one',
     async () => {
       const flag = `jobs-${Date.now()}`
       const script = `sleep 2; test -e /host/${flag} || { echo no table; exit 4; }`
@@ -89,7 +89,7 @@ describe.skipIf(!hasLab)('jobs', () => {
   )
 
   it(
-    'retries of the restart policy count',
+    'counts retries from the restart policy',
     async () => {
       const settings = {
         mode: 'replicated-job',

@@ -1,4 +1,4 @@
-// The link against real machines: real sshd, real engines. Needs the lab (SWARMDECK_LAB, SWARMDECK_LAB_NET).
+// Connections to real sshd and Docker daemons. Needs the lab (SWARMDECK_LAB, SWARMDECK_LAB_NET).
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -25,7 +25,7 @@ import {
 const pinOf = (node: number): string =>
   hostKeyOf(Buffer.from(hostKeyOfNode(node).split(' ')[1] ?? '', 'base64')).fingerprint
 
-describe.skipIf(!hasLab)('the link, on the lab', () => {
+describe.skipIf(!hasLab)('connections to the lab', () => {
   let home = ''
   let logged: string[] = []
   let deps: LinkDeps
@@ -86,12 +86,12 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
       const found = await test(ssh({ user: 'ops', auth: { kind: 'password' } }), 'swarm')
       expect(found).toMatchObject({ via: 'ssh-stream', swarm: 'manager' })
     })
-    it('with the usual key of ~/.ssh, as the ssh command does', async () => {
+    it('with the default key in ~/.ssh, like the ssh command', async () => {
       mkdirSync(join(home, '.ssh'), { mode: 0o700 })
       copyFileSync(join(lab, 'id_ed25519'), join(home, '.ssh', 'id_ed25519'))
       expect(await test(ssh({ auth: { kind: 'auto' } }))).toMatchObject({ swarm: 'manager' })
     })
-    it('with the key that ~/.ssh/config names for an alias', async () => {
+    it('with the key that ~/.ssh/config sets for an alias', async () => {
       mkdirSync(join(home, '.ssh'), { mode: 0o700 })
       writeFileSync(
         join(home, '.ssh', 'config'),
@@ -100,7 +100,7 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
       expect(await test(ssh({ host: 'lab', auth: { kind: 'auto' } }))).toMatchObject({ nodeName: 'node1' })
       expect(await test(ssh({ auth: { kind: 'auto' } }))).toMatchObject({ nodeName: 'node1' })
     })
-    it('on a worker, and says that it is one', async () => {
+    it('to a worker, and reports its role', async () => {
       expect(await test(ssh({ host: addressOfNode(2) }))).toMatchObject({
         nodeName: 'node2',
         swarm: 'worker',
@@ -117,17 +117,17 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
       ]
       expect(await test(ssh({ jump }))).toMatchObject({ nodeName: 'node1', via: 'ssh-stream' })
     })
-    it('through a jump host that wants a password', async () => {
+    it('through a jump host that requires a password', async () => {
       const jump = [{ host: addressOfNode(2), user: 'ops', auth: { kind: 'password' } as const }]
       expect(await test(ssh({ jump }), null, 'swarm')).toMatchObject({ nodeName: 'node1' })
     })
-    it('where forwarding is denied, by docker system dial-stdio', async () => {
+    it('with docker system dial-stdio if forwarding is denied', async () => {
       expect(await test(ssh({ port: 2222 }))).toMatchObject({ via: 'ssh-dial-stdio', swarm: 'manager' })
     })
   })
 
-  it('uses sudo where the login is not in the group docker but may become root', async () => {
-    // The lab's hosts have no sudo: a shell that keeps root's rights stands in for it.
+  it('uses sudo if the user is not in the docker group but can become root', async () => {
+    // The lab hosts have no sudo, so fake it with a setuid shell.
     const standIn = '#!/usr/local/bin/rootshell -p\n[ "$1" = -n ] && shift\nexec "$@"\n'
     const make = `cp /bin/bash /usr/local/bin/rootshell && chmod 4755 /usr/local/bin/rootshell &&
       printf '%s' '${standIn}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`
@@ -153,11 +153,11 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
     })
     afterAll(() => agent.kill())
 
-    it('says that the agent holds no key', async () => {
+    it('reports an agent without keys', async () => {
       deps = { ...deps, env: { SSH_AUTH_SOCK: socket } }
       expect(await failure(ssh({ auth: { kind: 'agent' } }))).toMatchObject({ code: 'ssh.agentMissing' })
     })
-    it('logs in with a key of the agent', async () => {
+    it('logs in with a key from the agent', async () => {
       execFileSync('ssh-add', [join(lab, 'id_ed25519')], {
         env: { SSH_AUTH_SOCK: socket, PATH: process.env['PATH'] },
         stdio: 'ignore',
@@ -166,13 +166,13 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
       expect(await test(ssh({ auth: { kind: 'agent' } }))).toMatchObject({ swarm: 'manager' })
       expect(await test(ssh({ auth: { kind: 'auto' } }))).toMatchObject({ swarm: 'manager' })
     })
-    it('says that there is none', async () => {
+    it('reports a missing agent', async () => {
       expect(await failure(ssh({ auth: { kind: 'agent' } }))).toMatchObject({ code: 'ssh.agentMissing' })
     })
   })
 
-  describe('refuses with its own code', { tags: 'core' }, () => {
-    it('a wrong password, which is not in the log', async () => {
+  describe('fails with a specific error code for', { tags: 'core' }, () => {
+    it('a wrong password, without logging it', async () => {
       const error = await failure(ssh({ user: 'ops', auth: { kind: 'password' } }), 'not-the-password')
       expect(error).toMatchObject({ code: 'ssh.authFailed', details: { hop: 0 } })
       expect(JSON.stringify([logged, error.toData()])).not.toContain('not-the-password')
@@ -184,7 +184,7 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
         details: { hop: 1 },
       })
     })
-    it('an encrypted key without and with a wrong passphrase', async () => {
+    it('an encrypted key with a missing or wrong passphrase', async () => {
       const target = ssh({ auth: { kind: 'key', path: join(lab, 'id_locked') } })
       expect(await failure(target)).toMatchObject({ code: 'ssh.passphraseNeeded', details: { wrong: false } })
       expect(await failure(target, 'guess')).toMatchObject({
@@ -192,7 +192,7 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
         details: { wrong: true },
       })
     })
-    it('a login outside the group docker, with and without forwarding', async () => {
+    it('a user outside the docker group, with and without forwarding', async () => {
       for (const port of [22, 2222]) {
         const error = await failure(ssh({ user: 'guest', port, auth: { kind: 'password' } }), 'guest')
         expect(error.code).toBe('docker.permission')
@@ -224,25 +224,25 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
         details: { host: addressOfNode(2), hop: 1 },
       })
     })
-    it('a changed host key, also where the new one is pinned', async () => {
+    it('a changed host key, even if the new key is pinned', async () => {
       writeFileSync(join(home, 'data', 'known_hosts'), `${addressOfNode(1)} ${hostKeyOfNode(2)}\n`)
       const places = [`${join(home, 'data', 'known_hosts')}:1`]
       expect(await failure(ssh())).toMatchObject({ code: 'ssh.hostKeyChanged', details: { places } })
       expect(await failure(ssh({ hostKey: pinOf(1) }))).toMatchObject({ code: 'ssh.hostKeyChanged' })
     })
-    it('a host key that is not the pinned one', async () => {
+    it('a host key that differs from the pinned key', async () => {
       expect(await failure(ssh({ hostKey: pinOf(2) }))).toMatchObject({ code: 'ssh.hostKeyChanged' })
     })
-    it('an address where nobody is, within 10 s', async () => {
+    it('an unreachable address, within 10 s', async () => {
       const start = performance.now()
       expect(await failure(ssh({ host: `${labNet}.99` }))).toMatchObject({ code: 'ssh.unreachable' })
       expect(performance.now() - start).toBeLessThan(10_000)
     })
-    it('a port where nobody listens', async () => {
+    it('a closed port', async () => {
       const error = await failure(ssh({ port: 23 }))
       expect(error).toMatchObject({ code: 'ssh.unreachable', details: { reason: 'refused' } })
     })
-    it('a target that the jump host does not reach', async () => {
+    it('a target that the jump host cannot reach', async () => {
       const jump = [
         {
           host: addressOfNode(2),
@@ -252,23 +252,23 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
       ]
       expect(await failure(ssh({ jump, port: 23 }))).toMatchObject({ code: 'ssh.jumpFailed' })
     })
-    it('a machine whose engine has no such socket', async () => {
+    it('a missing Docker socket', async () => {
       expect(await failure(ssh({ socket: '/run/nobody.sock' }))).toMatchObject({ code: 'docker.notRunning' })
     })
   })
 
-  it('accepts a pinned key that no known_hosts holds', async () => {
+  it('accepts a pinned key that is not in known_hosts', async () => {
     rmSync(join(home, 'data'), { recursive: true })
     expect(await test(ssh({ hostKey: pinOf(1) }))).toMatchObject({ swarm: 'manager' })
   })
 
-  it('carries many requests at once over dial-stdio without losing one', async () => {
+  it('handles many concurrent requests over dial-stdio', async () => {
     const { docker } = await connection(ssh({ port: 2222 })).ready(new AbortController().signal)
     const answers = await Promise.all(Array.from({ length: 25 }, () => docker.listNodes()))
     expect(answers.every((nodes) => nodes.length === 3)).toBe(true)
   })
 
-  it('is not led astray by DOCKER_HOST', async () => {
+  it('ignores DOCKER_HOST', async () => {
     process.env['DOCKER_HOST'] = 'tcp://127.0.0.1:1'
     try {
       const { docker } = await connection(ssh()).ready(new AbortController().signal)
@@ -278,7 +278,7 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
     }
   })
 
-  it('ends the channel of every stream that is given up', async () => {
+  it('closes the channel of every aborted stream', async () => {
     const { docker } = await connection(ssh({ port: 2222 })).ready(new AbortController().signal)
     const carriers = (): number =>
       labScript('exec', 'node1', 'sh', '-c', 'pgrep -f "^docker .* dial-stdio$" | wc -l')
@@ -296,7 +296,7 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
     expect(await docker.listNodes()).toHaveLength(3)
   })
 
-  it('lets a request go that is given up while all channels are busy', async () => {
+  it('cancels a queued request while all channels are busy', async () => {
     const { docker } = await connection(ssh({ port: 2222 })).ready(new AbortController().signal)
     const streaming = new AbortController()
     const streams = await Promise.all(
@@ -311,7 +311,7 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
     expect(await docker.listNodes()).toHaveLength(3)
   })
 
-  it('notices a cut machine within 9 s, says so, and is back by itself once the cable is', async () => {
+  it('detects a network outage within 9 s and reconnects automatically afterward', async () => {
     const link = connection(ssh({ host: addressOfNode(3) }))
     const states: LinkState[] = []
     link.onState((state) => states.push(state))
@@ -320,7 +320,7 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
     const broken = new Promise((resolve) => events.once('error', resolve))
     labScript('cut', 'node3')
     try {
-      // What a busy machine adds to that is its own.
+      // Check the configured intervals, because elapsed time depends on the load of the test host.
       expect(usualTiming.everyMs + usualTiming.silenceMs).toBeLessThan(9000)
       await eventually(() => expect(link.state.state).toBe('reconnecting'))
       await broken
@@ -334,7 +334,7 @@ describe.skipIf(!hasLab)('the link, on the lab', () => {
     expect((await link.engine().docker.info()) as unknown).toMatchObject({ Name: 'node3' })
   })
 
-  it('comes back after the engine was stopped and started, and names the reason meanwhile', async () => {
+  it('reports that Docker is stopped, and reconnects once it starts', async () => {
     const link = connection(ssh({ host: addressOfNode(3) }))
     await link.ready(new AbortController().signal)
     labScript('exec', 'node3', 'service', 'docker', 'stop')

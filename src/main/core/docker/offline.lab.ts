@@ -22,7 +22,7 @@ describe.skipIf(!canStartLab)('going offline, on the lab', () => {
     await lab.down()
   })
 
-  it('keeps live connections, gives one notice for dead ones and reconnects afterward', async () => {
+  it('keeps live connections, notifies once about dead ones and reconnects afterward', async () => {
     const client = localClient(contract, app.handlers, app.context.caller)
     const { rules } = await client.alerts.rules(undefined)
     for (const rule of rules)
@@ -40,7 +40,7 @@ describe.skipIf(!canStartLab)('going offline, on the lab', () => {
     const connectedSince = () => links.map((link) => (link.state === 'connected' ? link.since : null))
     const expectConnected = () => expect(connectedSince()).toEqual([expect.any(String), expect.any(String)])
 
-    // The offline signal is wrong: the clusters answer.
+    // The offline signal is wrong: the clusters still respond.
     await eventually(expectConnected)
     const before = connectedSince()
     app.resume()

@@ -1,4 +1,4 @@
-// Shells and engines of real machines: logins of every kind, links that break, machines that die.
+// Shell and Docker access to real hosts, including lost connections and crashed hosts.
 import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -14,12 +14,12 @@ import { WrongPasswords } from './sudoPassword.ts'
 const never = new AbortController().signal
 const password = { kind: 'password' } as const
 const guest = (part: object = {}): Endpoint => sshTo(3, { user: 'guest', auth: password, ...part })
-/** Of the newest API that the engines here speak, as the docker CLI has it. */
+/** The highest API version that the lab's daemons support, according to the Docker CLI. */
 const apiVersion = (): string =>
   labScript('exec', 'node2', 'docker', 'version', '--format', '{{.Server.APIVersion}}').trim()
 const processes = (node: number): string => labScript('exec', `node${node}`, 'ps', '-eww', '-o', 'args')
 
-describe.skipIf(!hasLab)('a machine of the lab', () => {
+describe.skipIf(!hasLab)('a lab host', () => {
   let deps: LinkDeps
   const open: Host[] = []
   beforeEach(async () => {
@@ -35,7 +35,7 @@ describe.skipIf(!hasLab)('a machine of the lab', () => {
     return made
   }
 
-  it('runs scripts as root for root, and has its engine over the same connection', async () => {
+  it('runs scripts as root and reaches Docker over the same connection', async () => {
     const machine = host(sshTo(2))
     const shell = await machine.shell(never)
     expect(await shell.must('id -un; hostname', { signal: never, asRoot: true })).toBe('root\nnode2\n')
@@ -43,10 +43,10 @@ describe.skipIf(!hasLab)('a machine of the lab', () => {
       Number(await shell.must('ss -Htn state established "( sport = :22 )" | wc -l', { signal: never }))
     const before = await connections()
     expect((await machine.engine(never)).apiVersion).toBe(apiVersion())
-    // Fewer where one of an earlier test was still closing.
+    // The count drops if a connection from an earlier test was still closing.
     expect(await connections()).toBeLessThanOrEqual(before)
   })
-  it('refuses root where there is no sudo, and says so', async () => {
+  it('refuses to run as root without sudo, and explains why', async () => {
     const shell = await host(sshTo(3, { user: 'ops', auth: password }), 'swarm').shell(never)
     expect(await shell.must('id -un', { signal: never })).toBe('ops\n')
     await expect(shell.must('id -un', { signal: never, asRoot: true })).rejects.toMatchObject({
@@ -54,12 +54,12 @@ describe.skipIf(!hasLab)('a machine of the lab', () => {
       message: expect.stringContaining('sudo'),
     })
   })
-  it('has a shell for a login that may not use the engine', async () => {
+  it('provides a shell to a user without Docker access', async () => {
     const machine = host(guest(), 'guest')
     expect(await (await machine.shell(never)).must('id -un', { signal: never })).toBe('guest\n')
     await expect(machine.engine(never)).rejects.toMatchObject({ code: 'docker.permission' })
   })
-  it('moves bytes whole, there and back', async () => {
+  it('uploads and downloads binary data intact', async () => {
     const shell = await host(sshTo(2)).shell(never)
     const sent = createHash('sha256')
     async function* pieces(): AsyncGenerator<Uint8Array> {
@@ -96,8 +96,8 @@ describe.skipIf(!hasLab)('a machine of the lab', () => {
     expect(await lasting).toBe('the end\n')
   })
 
-  describe('whose login may use sudo', () => {
-    // The lab's hosts have none: a Python that keeps root's rights stands in for it.
+  describe('with sudo', () => {
+    // The lab hosts have no sudo, so fake it with a setuid copy of Python.
     const becomesRoot = `#!/usr/bin/rootpy -I
 import os, sys
 words = sys.argv[2:] if sys.argv[1] == "-n" else sys.argv[1:]
@@ -115,7 +115,7 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
       )
     afterEach(() => void tryOn(3, 'rm', '-f', '/usr/local/bin/sudo', '/usr/bin/rootpy'))
 
-    it('runs scripts as root, and ends them there when they are given up', async () => {
+    it('runs scripts as root and kills them on abort', async () => {
       install(becomesRoot)
       const shell = await host(guest(), 'guest').shell(never)
       expect(await shell.must('id -un', { signal: never, asRoot: true })).toBe('root\n')
@@ -126,7 +126,7 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
       await expect(given).rejects.toThrow('enough')
       await eventually(() => expect(processes(3)).not.toContain('sleep 6543'))
     })
-    it('says what sudo said where it asks', async () => {
+    it('includes the output of sudo if it requires a password', async () => {
       install(asks)
       const shell = await host(guest(), 'guest').shell(never)
       await expect(shell.must(':', { signal: never, asRoot: true })).rejects.toMatchObject({
@@ -136,14 +136,14 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
     })
   })
 
-  describe('whose login has another shell', () => {
+  describe('with a custom login shell', () => {
     const change = (shell: string): string =>
       labScript('exec', 'node3', 'sed', '-i', `s|^\\(guest:.*:\\)[^:]*$|\\1${shell}|`, '/etc/passwd')
     afterEach(() => {
       change('/bin/bash')
       tryOn(3, 'rm', '-f', '/usr/local/bin/chatty')
     })
-    it('that talks before it works is not taken for the script', async () => {
+    it("keeps the shell's greeting out of the script output", async () => {
       const talk = '#!/bin/sh\necho Welcome\necho "no tty" >&2\nexec /bin/sh "$@"\n'
       labScript(
         'exec',
@@ -160,14 +160,14 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
         stderr: 'err\n',
       })
     })
-    it('that lets nothing run is named', async () => {
+    it('reports a shell that runs no commands', async () => {
       change('/usr/sbin/nologin')
       const shell = await host(guest(), 'guest').shell(never)
       await expect(shell.run('echo out', { signal: never })).rejects.toMatchObject({ code: 'host.noShell' })
     })
   })
 
-  it('has its shell while its engine is stopped, and the engine again once it runs', async () => {
+  it('keeps the shell while Docker is stopped, and reconnects once Docker starts', async () => {
     const machine = host(sshTo(3))
     await machine.engine(never)
     const shell = await machine.shell(never)
@@ -182,7 +182,7 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
       expect(await (await machine.engine(never)).docker.info()).toMatchObject({ Name: 'node3' }),
     )
   })
-  it('that is cut off fails what runs there, and is used again once the cable is back', async () => {
+  it('fails running scripts during a network outage, and reconnects afterward', async () => {
     const machine = host(sshTo(3))
     const shell = await machine.shell(never)
     const running = shell.run('sleep 300', { signal: never })
@@ -197,7 +197,7 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
       expect(await (await machine.shell(never)).must('hostname', { signal: never })).toBe('node3\n'),
     )
   })
-  it('that dies fails what runs there, and is used again once it is up', async () => {
+  it('fails running scripts when it crashes, and reconnects once it is up', async () => {
     const machine = host(sshTo(3))
     const shell = await machine.shell(never)
     const streaming = (async () => {
@@ -217,7 +217,7 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
     )
     await eventually(async () => expect((await machine.engine(never)).apiVersion).toBe(apiVersion()))
   })
-  it('lets go of a connection that nobody uses, but of none in use, and opens it again', async () => {
+  it('closes the connection only when idle, and reopens it on demand', async () => {
     const machine = new SshHost(sshTo(2), { hops: [] }, deps, { wrong: new WrongPasswords(), idleMs: 300 })
     open.push(machine)
     const shell = await machine.shell(never)
@@ -232,7 +232,7 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
     await eventually(async () => await expect(engine.docker.ping()).rejects.toThrow())
     expect(await shell.must('hostname', { signal: never })).toBe('node2\n')
   })
-  it('closes for good', async () => {
+  it('cannot be used after it is closed', async () => {
     const machine = host(sshTo(2))
     const shell = await machine.shell(never)
     const running = shell.run('sleep 300', { signal: never })

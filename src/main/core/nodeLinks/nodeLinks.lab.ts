@@ -1,4 +1,4 @@
-// The links to the nodes of a real swarm, as the app itself keeps them.
+// Connections to the nodes of a real swarm, tested through the app.
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
@@ -24,7 +24,7 @@ const stop = new AbortController()
 const context: HandlerContext = { signal: stop.signal, caller: { via: 'desktop', user: 'ana' } }
 const password = (secret: string) => ({ kind: 'password' as const, password: secret })
 
-describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
+describe.skipIf(!hasLab)('node connections in the lab', () => {
   let deps: LinkDeps
   let app: App
   let connectionId = ''
@@ -54,7 +54,7 @@ describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
     return found.map((link) => link)
   }
   const one = async (node: string): Promise<NodeLink> => (await test(node))[0]!
-  /** Runs while node3 takes SSH from its fellow nodes only, not from this machine. */
+  /** Runs `work` while node3 accepts SSH only from other nodes, not from this computer. */
   async function walledOff(work: () => Promise<void>): Promise<void> {
     const rule = [
       'INPUT',
@@ -77,7 +77,7 @@ describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
     }
   }
 
-  it('are found by themselves and tested all at once', async () => {
+  it('are discovered automatically and tested together', async () => {
     await connect(sshTo(1))
     expect(
       (await test()).map(({ hostname, way, address, state }) => [hostname, way, address, state]),
@@ -87,18 +87,18 @@ describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
       ['node3', 'direct', `root@${addressOfNode(3)}`, { state: 'ready', root: 'root' }],
     ])
   })
-  it('go with the connection’s password, and say that this login is not root', async () => {
+  it('reuse the cluster’s password and report that the user is not root', async () => {
     await connect(sshTo(1, { user: 'ops', auth: password('swarm') }))
     expect(await one('node2')).toMatchObject({ way: 'direct', state: { state: 'ready', root: 'none' } })
   })
-  it('go over an sshd that forwards nothing', async () => {
+  it('work if sshd denies forwarding', async () => {
     await connect(sshTo(1, { port: 2222 }))
     expect(await one('node2')).toMatchObject({
       address: `root@${addressOfNode(2)}:2222`,
       state: { state: 'ready' },
     })
   })
-  it('go through the manager where the node cannot be reached from here', async () => {
+  it('go through the manager if the node is not directly reachable', async () => {
     await connect(sshTo(1))
     await walledOff(async () => {
       expect(await one('node3')).toMatchObject({
@@ -108,7 +108,7 @@ describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
       })
     })
   })
-  it('name all that was tried where not even that helps', async () => {
+  it('list every attempted route if all of them fail', async () => {
     await connect(sshTo(1, { port: 2222 }))
     await walledOff(async () => {
       const { state } = await one('node3')
@@ -137,7 +137,7 @@ describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
     await app.handlers.connections.trustHostKey(key, context)
     expect((await one('node2')).state.state).toBe('ready')
   })
-  it('take another way for a node, but not one that leads to another', async () => {
+  it('accept a custom route, unless it leads to a different node', async () => {
     await connect(sshTo(1))
     await expect(
       app.handlers.nodes.setLink({ connectionId, node: 'node3', endpoint: sshTo(2) }, context),
@@ -158,20 +158,20 @@ describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
     })
     expect((await one('node3')).way).toBe('direct')
   })
-  it('give each node’s own facts, and the certificate that openssl reads there', async () => {
+  it('return the node’s system details and the certificate expiry that openssl reports', async () => {
     await connect(sshTo(1))
     const machine = await app.handlers.nodes.machine({ connectionId, node: 'node2' }, context)
     const crt = '/var/lib/docker/swarm/certificates/swarm-node.crt'
     const told = labScript('exec', 'node2', 'openssl', 'x509', '-in', crt, '-noout', '-enddate')
     expect(machine.certificate?.until).toBe(new Date(told.trim().replace('notAfter=', '')).toISOString())
     expect(machine).toMatchObject({ storageDriver: 'overlay2', dockerRootDir: '/var/lib/docker', notes: [] })
-    // As exact as the answer is quick, which one on a busy machine is not.
+    // Retry, because the offset is only accurate if the response is fast.
     await eventually(async () => {
       const { clockOffsetMs } = await app.handlers.nodes.machine({ connectionId, node: 'node2' }, context)
       expect(Math.abs(clockOffsetMs ?? Infinity)).toBeLessThan(1000)
     })
   })
-  it('give the certificates of all nodes; one that is dead has its reason', async () => {
+  it('return the certificates of all nodes, with an error for a node that is down', async () => {
     await connect(sshTo(1))
     labScript('kill', 'node3')
     try {
@@ -192,7 +192,7 @@ describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
     }
     await eventually(async () => expect((await one('node3')).state.state).toBe('ready'))
   })
-  it('still lead to a node’s shell while its engine is stopped', async () => {
+  it('still reach a node’s shell while Docker is stopped', async () => {
     await connect(sshTo(1))
     expect((await one('node3')).state.state).toBe('ready')
     labScript('exec', 'node3', 'service', 'docker', 'stop')
@@ -210,7 +210,7 @@ describe.skipIf(!hasLab)('the links to the nodes of the lab', () => {
     }
     await eventually(async () => expect((await one('node3')).state.state).toBe('ready'))
   })
-  it('are known, and lead to their nodes, while the manager’s engine is down and after a restart', async () => {
+  it('still work after an app restart while Docker is down on the manager', async () => {
     await connect(sshTo(1))
     await test()
     labScript('exec', 'node1', 'service', 'docker', 'stop')

@@ -1,4 +1,4 @@
-// The read verbs, the live picture and logs on a real swarm over SSH, checked against the docker CLI.
+// Queries, live cluster state and logs on a real swarm over SSH, checked against the Docker CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LogItem } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -31,7 +31,8 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     await create('lab-read-web', '--replicas', '2', `${registry}/web:1.0`)
     await create('lab-read-none', '--constraint', 'node.labels.disk==ssd', `${registry}/web:1.0`)
     await create('lab-read-tty', '-t', `${registry}/chatty:1.0`)
-    // An engine remembers its last 256 events, and each container that ends makes some: not on the one that is asked.
+    // Docker keeps only its last 256 events, and every container exit adds some. Keep the crashing service
+    // off the node whose events are read.
     const away = ['--constraint', 'node.hostname!=node1']
     await create('lab-read-crash', '--restart-delay', '1s', ...away, `${registry}/crash:1.0`)
     await create('lab-read-chatty', '--replicas', '2', '--env', 'RATE=1000', `${registry}/chatty:1.0`)
@@ -52,13 +53,13 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     if (ids.length > 0) await dockerCli('service', 'rm', ...ids)
   }
 
-  it('is listed as the docker CLI lists it', async () => {
+  it('lists the same objects as the Docker CLI', async () => {
     const nodes = await listNodes(engine, signal)
     const told = await dockerCli('node', 'ls', '--format', '{{.Hostname}} {{.Status}} {{.Availability}}')
     expect(nodes.map((n) => `${n.hostname} ${n.state} ${n.availability}`).sort()).toEqual(
       told.toLowerCase().split('\n').sort(),
     )
-    // Those of stacks that were removed before may just be going.
+    // The networks of previously removed stacks may still be disappearing.
     await eventually(async () => {
       const networks = await listNetworks(engine, signal)
       const names = await dockerCli(
@@ -78,8 +79,8 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     expect(tasks.map((each) => each.id).sort()).toEqual(ps.split('\n').sort())
   })
 
-  it('tells in plain words why a service is not as asked', async () => {
-    // Before, it is still starting
+  it('explains why a service is degraded', async () => {
+    // At first the service counts as starting.
     await eventually(async () =>
       expect(await getService(engine, 'lab-read-none', signal)).toMatchObject({
         health: 'degraded',
@@ -110,16 +111,16 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     })
   })
 
-  it('remembers its events in words', async () => {
+  it('describes past events', async () => {
     const { events } = await pastEvents(engine, signal)
     const of = events.filter((each) => each.actorName === 'lab-read-web').map((each) => each.text)
     expect(of).toContain('created')
     expect(of).toContain('scaled from 2 to 3')
   })
 
-  it('gives past lines in time order, as many a task as asked for', async () => {
+  it('returns the requested number of past lines per task, in time order', async () => {
     let lines: ReturnType<typeof linesOf> = []
-    // Once each has written so many.
+    // Wait until each task has written enough lines.
     await eventually(async () => {
       lines = (await readAll({ id: 'lab-read-chatty', tail: 200 })).flatMap(linesOf)
       const perTask = Map.groupBy(lines, (each) => each.taskId)
@@ -129,7 +130,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     expect(lines.map((each) => each.seq)).toEqual(lines.map((_, i) => i))
   })
 
-  it('follows 1000 lines a second of each task without losing or repeating one', async () => {
+  it('follows 1000 lines per second per task without gaps or duplicates', async () => {
     const ending = new AbortController()
     const texts = new Map<string, number[]>()
     let live = false
@@ -152,7 +153,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     }
   })
 
-  it('follows new tasks of a service whose tasks die, each line once', async () => {
+  it('follows the new tasks of a crashing service without duplicate lines', async () => {
     const ending = new AbortController()
     const byTask = new Map<string, number>()
     const timer = setTimeout(() => ending.abort(), 120_000)
@@ -164,7 +165,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
       if (byTask.size >= 2) ending.abort()
     }
     clearTimeout(timer)
-    // Those of a third may come together with those of the second.
+    // Lines from a third task may arrive in the same batch as those from the second.
     expect(byTask.size).toBeGreaterThanOrEqual(2)
     expect([...byTask.values()].filter((count) => count !== 1)).toEqual([])
   })
@@ -175,7 +176,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     expect(lines[0]?.text).toMatch(/^line \d+ from [0-9a-f]+$/)
   })
 
-  it('ends the log of a task that is done, even when followed', async () => {
+  it('ends the log of a finished task, even in follow mode', async () => {
     const tasks = await listServiceTasks(engine, 'lab-read-crash', signal)
     const done = tasks.find((each) => each.phase === 'failed')
     const target = { kind: 'task', id: done?.id ?? '' } as const
@@ -185,7 +186,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     expect(items.flatMap(linesOf).map((each) => each.text)).toEqual(['about to fail'])
   })
 
-  it('has no log of a service that is not there', async () => {
+  it('fails to read the log of a missing service', async () => {
     await expect(readAll({ id: 'lab-read-nope', tail: 5 })).rejects.toMatchObject({ code: 'engine.notFound' })
   })
 

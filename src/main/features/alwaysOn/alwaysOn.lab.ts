@@ -1,4 +1,4 @@
-// The desktop and a Swarmdeck that runs on another machine: reached over SSH, given a cluster with its password, key and rule.
+// The desktop app moves a cluster, with its password, key and rules, to a remote Swarmdeck over SSH.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -38,7 +38,7 @@ describe.skipIf(!hasLab)('an always-on host', () => {
   })
 
   it.each(['password', 'key'] as const)(
-    'takes a cluster that is reached by %s, and runs its rules',
+    'takes over a cluster with %s authentication and runs its rules',
     async (kind) => {
       const client = localClient(contract, lab.app.handlers, lab.context.caller)
       const byPassword = sshTo(1, { user: 'ops', auth: { kind: 'password', password: 'swarm' } })
@@ -69,7 +69,7 @@ describe.skipIf(!hasLab)('an always-on host', () => {
     },
   )
 
-  it('takes backup rules with their destination, unless that is a folder of this computer', async () => {
+  it('takes over backup rules and their destinations, except local folders', async () => {
     const client = localClient(contract, lab.app.handlers, lab.context.caller)
     const { connectionId } = lab
     const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-backups-'))
@@ -94,7 +94,7 @@ describe.skipIf(!hasLab)('an always-on host', () => {
     expect(tryOn(2, process.execPath, '-e', seen)).toBe('To vault\n3 nodes\n')
   })
 
-  it('takes stacks with their logins, and follows their branch while this computer is off', async () => {
+  it('takes over stacks and their credentials, and follows their branch while this computer is off', async () => {
     const desktop = await labApp([1, 2, 3], false, { secrets: keychain, version })
     const server = await gitServer('mia:git-token-4711')
     onTestFinished(async () => {
@@ -113,7 +113,7 @@ secrets: { key: { file: key.txt } }
     await client.apps.saveLogin({ url: server.url, username: 'mia', token: 'git-token-4711' })
     await client.apps.saveLogin({ url: `http://${labNet}.1:9`, username: 'mia', token: 'not used' })
     await client.registries.logIn({ connectionId, server: registry, username: 'mia', password: 'pull-4711' })
-    // The host can read neither a folder here, nor over SSH with a key that it lacks.
+    // The host cannot read a folder on this computer, or an SSH repository that it has no key for.
     const bySsh = `ops@${addressOfNode(3)}:wiki.git`
     for (const [stack, url] of Object.entries({ shop: server.url, blog: server.folder, wiki: bySsh })) {
       const { git, ...read } = await client.stacks.readGit({ url: server.url, ref: '', path: '' })
@@ -169,7 +169,7 @@ secrets: { key: { file: key.txt } }
     expect(tryOn(2, process.execPath, '-e', seen)).toBe('shop\n3 nodes\n')
   }, 600_000)
 
-  it('is not shown by the pages of another version', async () => {
+  it('cannot be opened from a different Swarmdeck version', async () => {
     const other = await labApp([1, 2], false, { version: '9.9.9' })
     onTestFinished(async () => void (await other.close()))
     const client = localClient(contract, other.app.handlers, other.context.caller)
@@ -180,7 +180,7 @@ secrets: { key: { file: key.txt } }
   })
 })
 
-/** Prints what the host has, and forgets it. */
+/** Prints the host's rules and node count, then removes its connection. */
 const seen = `const token = require('fs').readFileSync('/var/lib/swarmdeck/token', 'utf8').trim()
 const ask = async (path, method = 'GET') =>
   (await fetch('http://127.0.0.1:7781/api/' + path, { method, headers: { authorization: 'Bearer ' + token } })).json()

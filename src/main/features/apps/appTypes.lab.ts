@@ -12,13 +12,13 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 
 const patience = 1_200_000
 
-/** Where a program of this machine lies; empty where it has none. */
+/** Returns an empty string if the program is not on the PATH. */
 function folderWith(program: string): string {
   const path = spawnSync('which', [program], { encoding: 'utf8' }).stdout.trim()
   return path === '' ? '' : dirname(realpathSync(path))
 }
 
-/** Toolchains that Debian lacks are this machine's, as `tar` takes them. Types without theirs are skipped. */
+/** `tar` arguments that copy toolchains missing from Debian off this computer. Without one, its type is skipped. */
 const toolchains: Readonly<Record<string, () => string>> = {
   rustc: () =>
     `-C ${execFileSync('rustc', ['--print', 'sysroot'], { encoding: 'utf8' }).trim()} bin/cargo bin/rustc lib`,
@@ -28,7 +28,7 @@ const toolchains: Readonly<Record<string, () => string>> = {
 const withDotnet = (parts: string): string =>
   `${parts}\nENV PATH=/dotnet:$PATH DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=1 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1`
 
-/** Stand-ins for the images of Docker Hub, by their names there: Debian's packages, and further lines of a Dockerfile. */
+/** Substitutes for Docker Hub images, built from Debian packages and extra Dockerfile lines. */
 const images: Readonly<Record<string, readonly [packages: string, lines?: string]>> = {
   node: [
     '',
@@ -52,7 +52,7 @@ CMD ["apachectl", "-D", "FOREGROUND"]`,
   ],
   maven: ['maven default-jdk-headless'],
   'eclipse-temurin': ['default-jre-headless'],
-  // RubyGems is not asked: the gems are Debian's.
+  // The gems come from Debian, so RubyGems is not needed.
   ruby: [
     'bundler puma ruby-activerecord ruby-execjs ruby-railties ruby-sinatra ruby-sprockets-rails ruby-sqlite3 tzdata',
   ],
@@ -72,13 +72,13 @@ interface Sample {
   readonly files: Readonly<Record<string, string>>
   readonly says: string
   readonly env?: Readonly<Record<string, string>>
-  /** Its folder in the repository. */
+  /** The app's folder in the repository. */
   readonly path?: string
-  /** What unknown addresses answer with, beside the status 404. */
+  /** The body of the app's 404 response. */
   readonly lost?: string
-  /** The one of `toolchains` that it needs. */
+  /** A key of `toolchains`. */
   readonly toolchain?: string
-  /** A second commit: what the app says then, and what its build must not do again. */
+  /** A second commit, with the text it serves and the output of a build step that must be cached. */
   readonly next?: { readonly files: Sample['files']; readonly says: string; readonly spares: RegExp }
 }
 
@@ -90,7 +90,7 @@ async fn main() {
     axum::serve(tokio::net::TcpListener::bind("0.0.0.0:3000").await.unwrap(), app).await.unwrap();
 }
 `
-/** It counts its starts, in the volume that is proposed for it. */
+/** This app counts its starts in the volume that Swarmdeck suggests for it. */
 const hono = (text: string): string => `import { Hono } from 'hono'
 const kv = await Deno.openKv()
 const starts = ((await kv.get<number>(['starts'])).value ?? 0) + 1
@@ -216,7 +216,7 @@ func main() {
         require: { 'composer/semver': '3.3.2' },
         repositories: [{ 'packagist.org': false }],
       }),
-      // Packagist is not asked: the package is one of Debian's.
+      // The package comes from Debian, so Packagist is not needed.
       'composer.lock': json({
         'content-hash': '',
         packages: [
@@ -376,7 +376,7 @@ words = { path = "../words" }
     toolchain: 'dotnet',
     files: {
       'Shop.slnx': '<Solution />',
-      // NuGet is not asked: the projects need the SDK only.
+      // The projects need only the SDK, so NuGet is disabled.
       'NuGet.config': '<configuration><packageSources><clear /></packageSources></configuration>',
       'Directory.Build.props':
         '<Project><PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup></Project>',
@@ -414,7 +414,7 @@ describe.skipIf(!hasLab || noBase('bare') !== null)('an app on the lab', () => {
   })
 
   it.for(Object.entries(types))(
-    'of type %s is built and answers',
+    'of type %s builds and serves its page',
     { timeout: patience },
     async ([name, { files, says, env = {}, path = '', lost, toolchain, next }], { skip }) => {
       if (toolchain !== undefined) {
@@ -455,14 +455,14 @@ function request(app: string, port: number, path = ''): string {
   return labScript('exec', 'node1', 'nsenter', '-t', pid, '-n', ...ask)
 }
 
-/** Makes an image on node1 of files of this machine. */
+/** Creates an image on node1 from files on this computer. */
 function imported(what: string, name: string): void {
   if (dockerOn(1, 'images', '-q', `${name}:latest`) !== '') return
   const tar = execFileSync('tar', ['-c', ...what.split(' ')], { maxBuffer: 2 ** 30 })
   labInput(tar, 'exec', 'node1', 'docker', 'import', '-', name)
 }
 
-/** On node1: Debian, and this machine's Node.js and certificates. */
+/** Imports Debian, and this computer's Node.js and certificates, as images on node1. */
 function makeBases(): void {
   const npm = dirname(folderWith('npm'))
   imported(`-hC /etc/ssl certs -C ${dirname(process.execPath)} node -C ${dirname(npm)} npm`, 'tools')

@@ -1,4 +1,4 @@
-// An app from its Git repository to every node of the lab, a second version, and back.
+// Deploys an app from Git to every lab node, updates it and rolls it back.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { weightKey } from '../../../shared/apps/appRecord.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -28,11 +28,11 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
       containersOn(node, service).map((id) => dockerOn(node, 'exec', id, 'cat', '/www/page.txt')),
     )
 
-  /** Earlier tasks may take their time to stop. */
+  /** Retries, because old tasks may be slow to stop. */
   const shows = (page: string) =>
     vi.waitFor(() => expect(pages()).toEqual([page, page, page]), { timeout: 60_000, interval: 1000 })
 
-  it('is built on one node, reaches all others without a registry, and answers at its address', async () => {
+  it('is built on one node, copied to the others without a registry, and serves its page', async () => {
     write('first')
     await deploy({ replicas: 3 })
     const [app] = await apps()
@@ -45,7 +45,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     )
   })
 
-  it('comes back to a node that lost its image', async () => {
+  it('is copied again to a node that lost its image', async () => {
     const scaled = await lab.ended({ kind: 'service.scale', service: 'shop', replicas: 1 })
     expect(scaled.state, told(scaled)).toBe('converged')
     await vi.waitFor(() => expect(containers('shop')).toHaveLength(1), { timeout: 60_000, interval: 1000 })
@@ -60,7 +60,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     expect(back.state, told(back)).toBe('converged')
   })
 
-  it('gets a new version, and goes back to the earlier one within seconds', async () => {
+  it('deploys a new version and rolls back within seconds', async () => {
     write('second')
     await deploy()
     await shows('second')
@@ -71,7 +71,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     await shows('first')
   })
 
-  it('deploys a new commit by itself, once, and keeps the log of its build', async () => {
+  it('deploys a new commit automatically, once, and saves the build log', async () => {
     const changed = await lab.ended({ kind: 'app.settings', app: 'shop', autoDeploy: true })
     expect(changed.state, told(changed)).toBe('converged')
     write('third')
@@ -80,7 +80,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
       interval: 2000,
     })
     const { connectionId, context } = lab
-    // A task shows its page before it is healthy, and the deploy ends after that.
+    // A task serves its page before it is healthy, so the deploy finishes later.
     const builds = await vi.waitFor(
       async () => {
         const all = await lab.app.handlers.apps.builds({ connectionId, app: 'shop' }, context)
@@ -93,7 +93,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     const log = await lab.app.handlers.apps.buildLog({ connectionId, build }, context)
     expect(log.map(({ text }) => text).join('\n')).toContain('COPY page.txt /www/page.txt')
 
-    // Whoever deploys an older commit keeps it: the newest is not deployed by itself again.
+    // After an older commit is deployed manually, auto-deploy must not replace it with the latest commit.
     const { source, commit: newest } = await wish({})
     const place = { path: '', ...source, ref: builds[1]?.commit ?? '' }
     const older = await lab.app.handlers.apps.look(place, context)
@@ -103,7 +103,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     await lab.ended({ kind: 'app.settings', app: 'shop', autoDeploy: false })
   })
 
-  it('runs a command before each new version; where it fails, the earlier version stays', async () => {
+  it('runs a pre-deploy command, and keeps the previous version if it fails', async () => {
     write('fourth')
     const done = await deploy({ before: 'echo moving the data to $(cat /www/page.txt)' })
     expect(done.log.map(({ text }) => text)).toContain('moving the data to fourth')
@@ -117,7 +117,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     expect(dockerOn(1, 'service', 'ls', '--format', '{{.Name}}')).toBe('shop')
   })
 
-  it('gets other variables and secrets without a new version', async () => {
+  it('changes variables and secrets without a new version', async () => {
     const secret = await lab.ended({
       kind: 'secret.create',
       name: 'shop_key',
@@ -141,8 +141,8 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     expect(lab.wroteDown('hello there')).toBe(false)
   })
 
-  it('runs two versions that share requests by labels alone, and keeps the new one', async () => {
-    // Nothing has to run there: its arguments say how it would route.
+  it('splits traffic with a canary using only labels, then promotes the canary', async () => {
+    // The proxy needs no running task: Swarmdeck reads the routing setup from its arguments.
     const args = ['--providers.swarm.exposedByDefault=false', '--entryPoints.web.address=:80']
     const image = 'registry.lab:5000/traefik:3'
     dockerOn(
@@ -194,7 +194,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     dockerOn(1, 'service', 'rm', 'proxy')
   })
 
-  it('is removed with the images of its versions and the labels of nodes', async () => {
+  it('is removed along with its images and node labels', async () => {
     const images = (): string[] =>
       [1, 2, 3].map((node) => dockerOn(node, 'images', '-q', '--filter', 'reference=127.0.0.1:*/shop'))
     expect(images()).not.toContain('')

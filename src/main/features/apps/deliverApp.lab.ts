@@ -1,4 +1,4 @@
-// How an app's image reaches the nodes of the lab, its volumes and secrets, and what is said on bad days.
+// Delivery of an app's image to the lab nodes, its volumes and secrets, and the errors when delivery fails.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { findLab } from '../../../../e2e/fixtures/lab.ts'
@@ -51,7 +51,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
       .split('\n')
       .filter((id) => id !== '')
 
-  it('a port that nobody listens on is found out, and the right one mends it without a build', async () => {
+  it('detects a wrong port, which can be fixed without a rebuild', async () => {
     repository.commit('wrong port', { Dockerfile: 'FROM registry.lab:5000/web:1.0\nEXPOSE 8080\n' })
     const done = await deploy()
     expect(done.state, told(done)).toBe('failed')
@@ -67,7 +67,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     expect(specOf()).toMatchObject({ EndpointSpec: { Ports: [{ TargetPort: 80 }] } })
   })
 
-  it('a failed build says the line that failed first', async () => {
+  it('reports the first error line of a failed build', async () => {
     const run = 'RUN echo compiling && echo "main.ts:3 error: no such module" && echo giving up && exit 2'
     repository.commit('broken', { Dockerfile: `FROM registry.lab:5000/web:1.0\n${run}\n` })
     const done = await deploy()
@@ -77,14 +77,14 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     })
   })
 
-  it('an app that ends at its start is quoted', async () => {
+  it('quotes the output of an app that exits at startup', async () => {
     const start = 'CMD ["sh", "-c", "echo no such database >&2; exit 3"]'
     repository.commit('ends', { Dockerfile: `FROM registry.lab:5000/web:1.0\n${start}\n` })
     const done = await deploy()
     expect(done.error, told(done)).toMatchObject({ hint: expect.stringContaining('no such database') })
   })
 
-  it('two at once wait for each other', async () => {
+  it('queues concurrent deploys', async () => {
     const others = ['one', 'two'].map((app) => labRepository(app, () => lab))
     for (const each of others) each.write('x')
     await Promise.all(others.map((each) => each.deploy({ replicas: 3 })))
@@ -92,10 +92,10 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     for (const app of ['one', 'two']) await lab.ended({ kind: 'app.remove', app })
   })
 
-  it('an app reaches a service by name on the network that it joins, and no more once it has left', async () => {
+  it('resolves a service by name only while the app is on its network', async () => {
     const client = labRepository('client', () => lab)
     tryOn(1, 'docker', 'network', 'create', '-d', 'overlay', 'shop_back')
-    // The lab has no virtual addresses.
+    // The lab does not support virtual IPs.
     const joined = ['--network', 'name=shop_back,alias=db', '--endpoint-mode', 'dnsrr']
     dockerOn(1, 'service', 'create', '-q', '--name', 'shop_db', ...joined, 'registry.lab:5000/web:1.0')
     const look = "busybox nslookup db | busybox sed -n 's/^Address: //p'"
@@ -119,7 +119,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     dockerOn(1, 'service', 'rm', 'shop_db')
   })
 
-  it('a private registry lends the base and takes the image, with the saved login; volumes, secrets and memory follow', async () => {
+  it('pulls from and pushes to a private registry with saved credentials, and applies volumes, secrets and a memory limit', async () => {
     const { server, user: username, password } = registry
     const files = {
       Dockerfile: `FROM ${server}/web:1.0\nRUN --mount=type=secret,id=token wc -c </run/secrets/token >/www/size\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n`,
@@ -147,14 +147,14 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     expect(dockerOn(node, 'exec', container, 'sh', '-c', 'echo kept >/data/file; cat /www/size')).toBe('9')
     expect(lab.wroteDown('hush hush')).toBe(false)
 
-    // The next one is deployed without anybody who could type them.
+    // The next deploy must work without the build secrets being entered again.
     repository.commit('next', { ...files, page: 'next' })
     await deployed()
     const [next = ''] = containersOn(node)
     expect(dockerOn(node, 'exec', next, 'sh', '-c', 'cat /data/file /www/size')).toBe('kept\n9')
   })
 
-  it('a full disk and a node that goes down during the transfer leave a node out; no task goes there', async () => {
+  it('schedules no tasks on a node that runs out of disk or goes down during the transfer', async () => {
     repository.commit('larger', {
       Dockerfile:
         'FROM registry.lab:5000/web:1.0\nRUN dd if=/dev/urandom of=/www/big bs=1M count=20\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
@@ -163,7 +163,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     labScript('exec', 'node2', 'mount', '-t', 'tmpfs', '-o', 'size=8m', 'small', small)
     const wish = { registry: '', volumes: [], replicas: 4, buildOn: 'node1', healthCheck: 'port' }
     const begun = await lab.run(await repository.wish(wish))
-    await lab.until(begun, ({ detail }) => detail.startsWith('Sending what is missing'), 200_000)
+    await lab.until(begun, ({ detail }) => detail.startsWith('Sending missing layers'), 200_000)
     labScript('kill', 'node3')
     try {
       const done = await lab.until(begun, ({ state }) => state !== 'running', 120_000)
@@ -186,7 +186,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     expect(where.split('\n')).toEqual(['node1', 'node1', 'node1', 'node1'])
   })
 
-  it('nodes without the image, as one that joined later, get it with the next version, and tasks', async () => {
+  it('gives skipped or new nodes the image and tasks with the next version', async () => {
     await vi.waitFor(
       () => expect(dockerOn(1, 'node', 'ls', '--format', '{{.Status}}')).not.toContain('Down'),
       {
@@ -201,7 +201,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     expect([1, 2, 3].map((node) => containersOn(node).length)).not.toContain(0)
   })
 
-  it('takes the volumes that are named when it is removed', async () => {
+  it('deletes the selected volumes when the app is removed', async () => {
     const volumes = [1, 2, 3].flatMap((node) =>
       dockerOn(node, 'volume', 'ls', '-q', '-f', 'name=store_data') === '' ? [] : [node],
     )

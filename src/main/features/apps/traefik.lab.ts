@@ -1,4 +1,4 @@
-// An app behind a real Traefik: the program that TRAEFIK_PATH names, in the service that Swarmdeck sets up.
+// An app behind a real Traefik: the binary at TRAEFIK_PATH runs in the service that Swarmdeck creates.
 import { execFileSync } from 'node:child_process'
 import type dns from 'node:dns'
 import type { LookupAddress } from 'node:dns'
@@ -26,12 +26,12 @@ import { labRepository } from '../../../testing/lab/labRepository.ts'
 import { triedLabels } from '../../../testing/apps/triedLabels.ts'
 
 const traefik = process.env['TRAEFIK_PATH'] ?? ''
-/** Issues certificates as Let's Encrypt does. */
+/** Pebble is Let's Encrypt's test certificate authority. */
 const pebble = process.env['PEBBLE_PATH'] ?? ''
 const shop = 'shop.example.com'
 const settings = { kind: 'app.proxy', node: 'node1', email: 'ops@lab.test' } as const
 
-// The lab has no DNS: every name leads to node1.
+// The lab has no DNS, so resolve every name to node1.
 vi.mock('node:dns', async (load) => ({
   ...(await load<typeof dns>()),
   lookup: (_: string, done: (error: null, found: LookupAddress) => void) =>
@@ -45,7 +45,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     makeTraefikImage(traefik, pebble === '' ? null : startAuthorities(pebble))
     lab = await labApp()
     tryOn(1, 'docker', 'service', 'rm', 'shop', 'shop-next', 'traefik')
-    // New authorities do not know the accounts of an earlier run.
+    // The new certificate authorities would reject accounts from an earlier run.
     tryOn(1, 'timeout', '60', 'sh', '-c', 'until docker volume rm -f traefik-certificates; do sleep 1; done')
   })
   afterAll(async () => {
@@ -61,7 +61,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
       interval: 1000,
     })
 
-  it('answers at its domain', async () => {
+  it('responds at its domain', async () => {
     const started = await lab.ended(settings)
     expect(started.state, told(started)).toBe('converged')
     write('first')
@@ -77,7 +77,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     await showsPage(80, 'first')
   })
 
-  it('has a preview beneath its domain, behind the same password', { timeout: 600_000 }, async () => {
+  it('serves a preview on a subdomain, behind the same password', { timeout: 600_000 }, async () => {
     const succeeds = async (input: ActionInput): Promise<void> => {
       const done = await lab.ended(input, 300_000)
       expect(done.state, told(done)).toBe('converged')
@@ -103,7 +103,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     await answers({ status: 404 })
   })
 
-  it.skipIf(pebble === '')('gets certificates: for trying out first, then those that stay', async () => {
+  it.skipIf(pebble === '')('gets a staging certificate, then a production certificate', async () => {
     await soon(async () =>
       expect(await visit(shop)).toMatchObject({
         text: 'Staging certificate',
@@ -114,7 +114,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     expect(changed.state, told(changed)).toBe('converged')
     await soon(async () => expect((await visit(shop)).certificate).toMatchObject({ staging: false }))
 
-    // Node2 knows no such name.
+    // The certificate authority on node2 cannot resolve this name.
     const nowhere = 'nowhere.example.com'
     const address = { domains: [shop, nowhere] }
     const added = await lab.ended({ kind: 'app.settings', app: 'shop', address })
@@ -125,15 +125,15 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
         hint: expect.stringMatching(/^Let’s Encrypt: .*nowhere/),
       }),
     )
-    // Its DNS record comes after the app.
+    // The DNS record is added after the app is deployed.
     labInput(`${addressOfNode(1)} ${nowhere}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
     const asked = await lab.ended({ kind: 'app.settings', app: 'shop', asksCertificates: true })
     expect(asked).toMatchObject({ state: 'converged', detail: 'No task restarts' })
     await soon(async () => expect((await visit(nowhere)).certificate).toMatchObject({ staging: false }))
   })
 
-  it('loses no request while tasks come and go', { timeout: 600_000 }, async () => {
-    // It ends at once when it is told to, whatever it is doing.
+  it('drops no requests while tasks start and stop', { timeout: 600_000 }, async () => {
+    // This server exits immediately on SIGTERM, even during a request.
     const serve = `trap 'kill $!; exit' TERM; busybox httpd -f -p 80 -h /www & wait`
     const Dockerfile = `FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nCMD ["sh", "-c", "${serve}"]\n`
     commit('abrupt', { 'page.txt': 'abrupt', Dockerfile })
@@ -159,8 +159,8 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     expect(await asking.stop()).toBeGreaterThan(500)
   })
 
-  it('shares requests between two versions, and drops none', async () => {
-    // It listens elsewhere than the first one, which goes on.
+  it('splits traffic between two versions without dropping requests', async () => {
+    // The canary listens on a different port than the running version.
     const serve = 'CMD ["busybox", "httpd", "-f", "-p", "8080", "-h", "/www"]'
     const Dockerfile = `FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nEXPOSE 8080\n${serve}\n`
     commit('second', { 'page.txt': 'second', Dockerfile })
@@ -186,12 +186,12 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     expect(failed).toEqual([])
   })
 
-  it('says on which port the app listens instead', async () => {
+  it('reports the port that the app actually listens on', async () => {
     const label = 'traefik.http.services.shop.loadbalancer.server.port=9090'
     dockerOn(1, 'service', 'update', '-d', '--label-add', label, 'shop')
     await soon(async () =>
       expect(await visit(shop)).toMatchObject({
-        text: 'shop does not answer on port 9090',
+        text: 'shop is not responding on port 9090',
         hint: expect.stringMatching('It listens on port 8080.'),
       }),
     )
@@ -214,7 +214,7 @@ entryPoints: { plain: { address: ":80" } }`
       by: 'a file, with constraints',
       options: ['--config', 'source=edge,target=/etc/traefik/traefik.yml'],
     },
-  ])('answers behind a Traefik that somebody else set up by $by', async ({ options }) => {
+  ])('responds behind an existing Traefik configured with $by', async ({ options }) => {
     tryOn(1, 'docker', 'service', 'rm', 'traefik', 'edge')
     tryOn(1, 'docker', 'config', 'rm', 'edge')
     labInput(edgeFile, 'exec', 'node1', 'docker', 'config', 'create', 'edge', '-')
@@ -235,7 +235,7 @@ entryPoints: { plain: { address: ":80" } }`
   })
 })
 
-/** Some visitors who ask for the page again and again. */
+/** Starts four clients that request the page continuously. */
 function askAllTheWhile() {
   const heard = new Set<string>()
   const failed: unknown[] = []
@@ -258,7 +258,7 @@ function askAllTheWhile() {
   return {
     heard,
     failed,
-    /** @returns how often they asked */
+    /** @returns the number of requests sent */
     stop: async (): Promise<number> => {
       enough.abort()
       await Promise.all(visitors)
@@ -267,19 +267,19 @@ function askAllTheWhile() {
   }
 }
 
-/** Where certificates are asked for. */
+/** ACME directory URLs. */
 interface Authorities {
   readonly staging: string
   readonly trusted: string
-  /** Signed their own https. */
+  /** The certificate of the authorities' HTTPS endpoints. */
   readonly certificate: string
 }
 
-/** Two on node2, which knows the shop's domain from its hosts file. */
+/** Starts two certificate authorities on node2, which resolves the shop's domain through /etc/hosts. */
 function startAuthorities(program: string): Authorities {
   const address = addressOfNode(2)
   const on = (...words: string[]): string => labScript('exec', 'node2', ...words)
-  // A lab that stands for long may have those of an earlier run.
+  // A long-lived lab may still have Pebble processes from an earlier run.
   on('sh', '-c', 'kill $(cat /pebble-*.pid 2>/dev/null) 2>/dev/null; rm -f /pebble')
   labInput(readFileSync(program), 'exec', 'node2', 'sh', '-c', 'cat >/pebble')
   labInput(`${addressOfNode(1)} ${shop}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
@@ -307,7 +307,7 @@ function startAuthorities(program: string): Authorities {
   return { staging, trusted, certificate: on('cat', '/pebble.pem') }
 }
 
-/** Makes the image that would be pulled. Without authorities, certificates are asked for at an address that refuses at once. */
+/** Builds the image that would normally be pulled. Without authorities, ACME requests go to a closed port. */
 function makeTraefikImage(program: string, authorities: Authorities | null): void {
   const { image } = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' })
   const folder = mkdtempSync(join(tmpdir(), 'traefik-'))
@@ -335,19 +335,19 @@ exec /traefik "$@" ${resolver}.caServer=$server
     join(folder, 'Dockerfile'),
     'FROM registry.lab:5000/web:1.0\nCOPY root /\nCOPY traefik start authorities.pem /\nENTRYPOINT ["sh", "/start"]\n',
   )
-  // A program that is linked dynamically needs its loader at least.
+  // A dynamically linked binary needs at least its loader.
   const loader = '/lib64/ld-linux-x86-64.so.2'
   mkdirSync(join(folder, 'root', 'lib64'), { recursive: true })
   if (existsSync(loader)) writeFileSync(join(folder, 'root', loader), readFileSync(loader), { mode: 0o755 })
   const context = execFileSync('tar', ['-C', folder, '-c', '.'], { maxBuffer: 2 ** 30 })
   rmSync(folder, { recursive: true })
   labInput(context, 'exec', 'node1', 'docker', 'build', '-q', '-t', image, '-')
-  // Nobody asks Docker Hub for another one.
+  // Keep Docker from resolving the image on Docker Hub.
   const names = '127.0.0.1 registry-1.docker.io auth.docker.io index.docker.io'
   labInput(`${names}\n`, 'exec', 'node1', 'tee', '-a', '/etc/hosts')
 }
 
-/** GET over http at port 80, over https at 443, as if `host` led to node1. */
+/** Sends a GET request for `host` to node1: HTTP on port 80, HTTPS on port 443. */
 async function ask(port: 80 | 443, host: string) {
   const { get } = port === 443 ? https : http
   const request = get({

@@ -51,7 +51,7 @@ describe.skipIf(!hasLab)('a job on a schedule', () => {
     return []
   }
 
-  it('runs by itself, and its exit code and output are kept', async () => {
+  it('runs automatically and records its exit code and output', async () => {
     await eventually(() => expect(dockerOn(1, 'service', 'ps', 'report')).toContain('Complete'), 60_000)
     const [broken, report] = await runsOf('broken', 'report')
     expect(report).toMatchObject({ outcome: 'done', why: 'schedule' })
@@ -60,7 +60,7 @@ describe.skipIf(!hasLab)('a job on a schedule', () => {
     expect(broken?.log.at(-1)).toBe('no disk')
   }, 240_000)
 
-  it('leaves the containers of its last five runs', async () => {
+  it('keeps the containers of its last five runs', async () => {
     const { app, connectionId, context } = lab
     const rules = async () => {
       for await (const now of app.handlers.automation.watch({ connectionId }, context)) return now.rules
@@ -120,7 +120,7 @@ describe.skipIf(!hasLab)('a stack that follows its branch', () => {
     await by.ended({ kind: 'stack.deploy', stack, plan })
   }
 
-  it('is not deployed twice by two programs that see a commit at once', async () => {
+  it('is deployed once if two Swarmdeck instances see a commit at the same time', async () => {
     const other = await labApp([1])
     for (const each of [lab, other]) await deployManually(each)
     commit('Update web', 'shop/compose.yml', file('web', 'queue').replace('web:1.0', 'web:2.0'))
@@ -151,11 +151,11 @@ describe.skipIf(!hasLab)('a stack that follows its branch', () => {
   })
 })
 
-describe.skipIf(!hasLab)('rules that answer what happens', () => {
+describe.skipIf(!hasLab)('rules that react to changes', () => {
   let lab: LabApp
   const services = ['rolling', 'patched', 'busy']
   beforeAll(async () => {
-    // Registries are asked over HTTPS, which the lab's does not speak.
+    // Swarmdeck queries registries over HTTPS, but the lab's registry supports only HTTP.
     const fetch: typeof globalThis.fetch = (url, init) =>
       globalThis.fetch(
         (url instanceof Request ? url.url : url.toString()).replace(
@@ -195,8 +195,8 @@ describe.skipIf(!hasLab)('rules that answer what happens', () => {
   const imageOf = (service: string): string =>
     dockerOn(1, 'service', 'inspect', '--format', '{{.Spec.TaskTemplate.ContainerSpec.Image}}', service)
 
-  it('new builds and new patch versions are rolled out, and one that fails goes back', async () => {
-    // The registry keeps what was pushed before.
+  it('rolls out new builds and patch versions, and rolls back a failing version', async () => {
+    // Use a unique name, because the registry still has images from earlier runs.
     const patched = `patched${Date.now()}`
     push('web:1.0', 'rolling:latest')
     push('web:1.0', `${patched}:1.0.0`)
@@ -237,7 +237,7 @@ describe.skipIf(!hasLab)('rules that answer what happens', () => {
       if (alerts.some(({ text }) => text.includes('Update images'))) break
   }, 600_000)
 
-  it('space is freed on the node whose disk fills', async () => {
+  it('frees space on the node whose disk is filling up', async () => {
     const { app, context } = lab
     const disk = { of: 'node', figure: 'disk', over: 1 } as const
     const rule = {
@@ -269,7 +269,7 @@ describe.skipIf(!hasLab)('rules that answer what happens', () => {
     const runs = await add('Busy', load, [{ kind: 'service.scale', service: 'busy', replicas: 1 }])
     const replicas = (): string =>
       dockerOn(1, 'service', 'inspect', '--format', '{{.Spec.Mode.Replicated.Replicas}}', 'busy')
-    // Somebody looks, so that it is measured every few seconds.
+    // With a subscriber, metrics are sampled every few seconds.
     const looking = new AbortController()
     const signal = AbortSignal.any([looking.signal, lab.context.signal])
     const look = async (): Promise<void> => {

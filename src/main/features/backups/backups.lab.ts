@@ -1,4 +1,4 @@
-// Backups of real databases and volumes: made, tested and restored on a real swarm, also where a node or a link goes.
+// Creates, tests and restores backups of real databases and volumes, including after a lost node or connection.
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -40,7 +40,7 @@ volumes: { pg: {}, posts: {}, cache: {}, uploads: {} }
 secrets: { db: { file: ./db.txt } }
 `
 
-/** Within the task of a service, wherever it runs. Throws while there is none, or an old one beside it. */
+/** Runs a command in the service's task on any node. Throws unless exactly one task is running. */
 function inTask(service: string, ...words: string[]): string {
   const filter = `name=${stack}_${service}.1.`
   const found = [1, 2, 3].flatMap((node) =>
@@ -135,7 +135,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     for await (const each of app.handlers.backups.read({ connectionId }, context)) ({ data } = each)
     return data
   }
-  /** Those that last, each with its reason. */
+  /** The open alerts and their causes, one per line. */
   const alerts = async (): Promise<string> => {
     const { app, connectionId, context } = lab
     for await (const all of app.handlers.alerts.watch({ connectionId }, context))
@@ -144,9 +144,9 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
   }
   const backUp = { kind: 'backup.create', sources: [], destination } as const
 
-  it('begins a dump anew that a cut link broke off, and keeps no part of it', async () => {
+  it('restarts a dump after a lost connection, and leaves no partial file', async () => {
     sql('CREATE TABLE IF NOT EXISTS held ()')
-    // The dump has begun by the time it waits for this table.
+    // Locking this table holds the dump after it has started.
     const db = tryOn(2, 'docker', 'ps', '-q', '--filter', `name=${stack}_db.1.`).trim()
     const psql = [db, 'psql', '-U', 'shop', '-d', 'shop', '-Atc']
     const locks = (granted: boolean): string =>
@@ -168,7 +168,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
       ...psql,
       "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
     )
-    await lab.until(running, ({ log }) => log.some(({ text }) => text.includes('shop_db broke off')))
+    await lab.until(running, ({ log }) => log.some(({ text }) => text.includes('shop_db was interrupted')))
     const left = copies('shop_db')
     labScript('heal', 'node2')
     const operation = await lab.until(running, ({ state }) => state !== 'running')
@@ -177,7 +177,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     expect(copies('shop_db')).toHaveLength(had + 2)
   }, 300_000)
 
-  it('alerts where a destination is full or gone', async () => {
+  it('raises an alert if a destination is full or missing', async () => {
     const onNode1 = (script: string): string => labScript('exec', 'node1', 'sh', '-c', script)
     onNode1('mkdir -p /mnt/small && mount -t tmpfs -o size=256k small /mnt/small')
     try {
@@ -201,9 +201,9 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     await eventually(async () => expect(await alerts()).toMatch(/shop_blog.*may not be mounted/))
   }, 400_000)
 
-  /** Backs up everything by schedule, kills the node of the stack, and restores all data on the other worker. */
+  /** Runs a scheduled backup, kills the stack's node, and restores all data on the other worker. */
   async function survivesLostNode(place: string): Promise<void> {
-    // A node that was cut off starts its tasks anew.
+    // The node that was disconnected in an earlier test may still be restarting its tasks.
     let before: ReturnType<typeof content> | null = null
     await eventually(() => void (before = content()))
     const { app, connectionId, context } = lab
@@ -237,7 +237,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
   }
 
   it.skipIf(!hasS3Server)(
-    'brings a stack back from S3 storage when its node is lost',
+    'restores a stack from S3 storage after its node is lost',
     async () => {
       const { place, secretKey, stop } = await startS3Server()
       try {
@@ -250,7 +250,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     1_200_000,
   )
 
-  it('brings a stack back from an SSH host, encrypted, when its node is lost', async () => {
+  it('restores a stack from an encrypted backup on an SSH host after its node is lost', async () => {
     labScript('exec', 'node1', 'sh', '-c', 'rm -rf /srv/backups && mkdir -p /srv/backups')
     const place = { kind: 'ssh', endpoint: sshTo(1), path: '/srv/backups' } as const
     await save({ name: 'vault', place, passphrase: 'open sesame' })
@@ -291,7 +291,7 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
     rmSync(folder, { recursive: true })
   })
 
-  it('holds still who writes, and is restored in place with the old data beside it', async () => {
+  it('pauses or stops writers, and restores in place while keeping the old data', async () => {
     const write = (text: string): string =>
       labScript('exec', 'node2', 'sh', '-c', `echo ${text} >/var/lib/docker/volumes/notes/_data/note`)
     write('first')
@@ -310,7 +310,7 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
         meanwhile,
       })
       expect(operation.state, told(operation)).toBe('converged')
-      // The backup can finish between two polls, so the engine's events show the order.
+      // The backup can finish between two polls, so read the order from Docker's events.
       const filters = expectedEvents[meanwhile].map((event) => `--filter=event=${event}`)
       const events = dockerOn(
         2,

@@ -1,4 +1,4 @@
-// Making backups on a real swarm: what happens to services meanwhile, how the data travels, and what is deleted afterward.
+// Creating backups on a real swarm: pausing and stopping services, transferring data, and pruning old backups.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -145,7 +145,7 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     expect(manifests('history').slice(0, -1)).toEqual(before.toSpliced(2, 1))
   })
 
-  it('fails a rule that names a volume which its service has left', async () => {
+  it('fails a rule whose volume is no longer used by the service', async () => {
     createVolume(2, 'moved')
     createService(
       'mover',

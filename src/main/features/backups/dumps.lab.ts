@@ -1,4 +1,5 @@
-// Dumps of real databases with unusual settings and data: other ports and folders, large rows, odd names, setup scripts and locks.
+// Dumps of real databases with unusual settings and data: custom ports and folders, large rows, odd names,
+// setup scripts and locks.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, sep } from 'node:path'
@@ -102,7 +103,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     expect(inTask('grep', '^local *all', '/var/lib/postgresql/data/pg_hba.conf')).toContain('scram-sha-256')
   })
 
-  it('ends a PostgreSQL dump that waits for a lock, when it is stopped and after the timeout', async () => {
+  it('terminates a PostgreSQL dump that waits for a lock, on cancel and on timeout', async () => {
     await create(
       'locked',
       '/var/lib/postgresql/data',
@@ -151,7 +152,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     await eventually(() => expect(checksum()).toBe(before))
   })
 
-  it('ends a stopped MariaDB dump in the server, and reports a failed load without the row', async () => {
+  it('terminates a canceled MariaDB dump in the server, and keeps row data out of load errors', async () => {
     await createMariadb('private', '/var/lib/mysql')
     const row = "SET check_constraint_checks = 0; INSERT INTO staff VALUES ('Jane Doe, salary 91000')"
     inTask(...mariadb, `CREATE TABLE staff (note TEXT CHECK (note = '')); ${row}`)

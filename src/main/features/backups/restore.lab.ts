@@ -1,4 +1,4 @@
-// Restores on a real swarm, judged by the rows and files that the running service sees.
+// Restores on a real swarm, verified by the rows and files that the running service sees.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -200,7 +200,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     expect(containerOf(2, 'rs-high')).toBe(container)
     await expectRows(2, 'rs-high', 10)
 
-    // The remedy that the error names.
+    // Apply the fix that the error suggests.
     await succeed({ ...restore, into: newVolume })
     const mounts = ['--mount-rm', '/var/lib/postgresql', '--mount-add', `source=rs-rescued,target=${PGDATA}`]
     dockerOn(1, 'service', 'update', '-d', ...mounts, 'rs-high')
@@ -239,7 +239,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     await addDestination(setup)
     await setup.close()
 
-    // The restore takes this container for a running backup, and waits for it before the swap.
+    // The restore mistakes this container for a running backup, and waits for it before the swap.
     const blocker = 'swarmdeck-backup-rs-blocker'
     const image = dockerOn(2, 'inspect', '-f', '{{.Image}}', containerOf(2, 'rs-crash'))
     dockerOn(2, 'create', '--name', blocker, '--volume', 'rs-crash:/data', image)

@@ -1,4 +1,4 @@
-// On the demo swarm: after a restore that moves services, the next deploy of their stack has nothing to take back.
+// Runs on the demo swarm. After a restore moves services, the next stack deploy must not revert the move.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { stackSource, type StackSource } from '../../../shared/model/stack.ts'
 import { appAt } from '../../../testing/lab/labApp.ts'
 
-test('services that move to a restored volume take the file of their stack along', async () => {
+test('updates the stack file when services move to a restored volume', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
   const demo = await appAt(
     () => ({ kind: 'demo', nodes: 5, services: 12 }),
@@ -52,12 +52,12 @@ volumes:
     ({ kind: 'backup.restore', ...copy, into: { kind: 'newVolume', volume, node, move: true } }) as const
 
   const declined = await demo.preview({ ...restore('notes_new', 'demo-node3'), stackFile: false })
-  expect(declined.consequences.at(-1)?.text).toBe('The file of stack notes does not know of this.')
-  // Under its own name, as after the loss of its node; then under another one.
+  expect(declined.consequences.at(-1)?.text).toBe('The stack file of notes does not include this change.')
+  // Restore under the original name, as after losing a node, and then under a new name.
   for (const action of [restore('notes_files', 'demo-node3'), restore('notes_new', 'demo-node4')]) {
     const { consequences, stackFile } = await demo.preview(action)
     expect([consequences.at(-1)?.text, stackFile?.path]).toEqual([
-      'The next deploy of the stack keeps this.',
+      'The next deploy of the stack keeps this change.',
       'notes.yml',
     ])
     await done(action)

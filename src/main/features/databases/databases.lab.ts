@@ -1,4 +1,4 @@
-// Real databases beside an app: added, filled, backed up, raised by a major version while a client writes, and removed.
+// Adds real databases to an app, backs them up, upgrades them while a client writes, and removes them.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,15 +13,15 @@ const app = 'store'
 const image = (name: string): string => `registry.lab:5000/${name}`
 const soon = <T>(look: () => T): Promise<T> => vi.waitFor(look, { timeout: 90_000, interval: 1000 })
 
-/** An earlier task may still be stopping beside it. */
+/** Selects the current task, because an old task may still be stopping. */
 function inTask(service: string, ...words: string[]): string {
   const format = ['--no-trunc', '-f', 'desired-state=running', '--format', '{{.Node}} {{.Name}}.{{.ID}}']
   const [, node, container] = /^node(\d) (\S+)/.exec(dockerOn(1, 'service', 'ps', ...format, service)) ?? []
-  if (container === undefined) throw new Error(`${service} does not run`)
+  if (container === undefined) throw new Error(`${service} is not running`)
   return dockerOn(Number(node), 'exec', container, ...words)
 }
 const variable = (name: string): string => inTask(app, 'sh', '-c', `echo "$${name}"`)
-/** Of this test. */
+/** The services, secrets, networks and volumes that this test created. */
 const left = (): string[] =>
   [
     ...['service', 'secret', 'network'].map((kind) => dockerOn(1, kind, 'ls', '--format', '{{.Name}}')),
@@ -66,7 +66,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     rmSync(folder, { recursive: true })
   })
 
-  it('leaves nothing of a database that does not start', async () => {
+  it('cleans up after a database that does not start', async () => {
     const failed = await lab.ended({
       kind: 'database.add',
       app,
@@ -89,7 +89,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     const content = (): string => sql('SELECT count(*), md5(string_agg(name, $$,$$ ORDER BY id)) FROM items')
     let filled = ''
 
-    it('is added, answers the app at its variables, and is backed up', async () => {
+    it('is added, is reachable through the app’s variables, and is backed up', async () => {
       const add = {
         kind: 'database.add',
         app,
@@ -124,9 +124,9 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       expect(lab.wroteDown(password)).toBe(false)
     })
 
-    it('goes on with the old version where the load fails', async () => {
+    it('keeps the old version if loading the dump fails', async () => {
       dockerOn(3, 'pull', '--quiet', image('postgres:15'))
-      // It notes each write that the database has confirmed.
+      // The writer records every write that the database confirms.
       const writes = `trap exit TERM; while :; do t=$(cat /proc/sys/kernel/random/uuid); psql "$URL" -qc "INSERT INTO writes VALUES ('$t')" && echo $t >>/log/confirmed; sleep 0.2; done`
       const where = [
         '--network',
@@ -162,7 +162,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       sql('DROP VIEW old')
     })
 
-    it('goes on with the old version after a stop, a client that starts, and a login that fails', async () => {
+    it('keeps the old version if the upgrade is stopped, a client starts or the login fails', async () => {
       const copying = async (): Promise<Operation> =>
         lab.until(await lab.run(raise), ({ detail }) => detail.startsWith('Copying'), 400_000)
       const stopped = await lab.stop(await copying())
@@ -184,7 +184,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       expect(left()).not.toContain(`${service}-17`)
     })
 
-    it('is raised with its content, its logins and every confirmed write, and switches back', async () => {
+    it('is upgraded with its data, users and every confirmed write, and can switch back', async () => {
       await soon(() => inTask(writer, 'true'))
       const raised = await done(raise)
       expect(raised.detail).toMatch(/PostgreSQL 17.*1 database.*2 tables/)
@@ -206,7 +206,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       expect(left()).not.toContain(`${service}-15`)
     })
 
-    it('is removed, comes back with its data and its password, and goes for good', async () => {
+    it('can be removed and restored with its data and password, then deleted permanently', async () => {
       const removed = await done({ kind: 'database.remove', service })
       expect(left()).toEqual([`${service}-password`, `${service}-17`])
       expect([variable('DATABASE_URL'), variable('OWN')]).toEqual(['', 'stays'])
@@ -217,7 +217,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     })
   })
 
-  it('raises MariaDB with its content and its login', { tags: 'data' }, async () => {
+  it('upgrades MariaDB with its data and credentials', { tags: 'data' }, async () => {
     const service = `${app}-mariadb`
     await done({
       kind: 'database.add',
@@ -292,7 +292,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     await done({ kind: 'database.remove', service: `${failing}-redis`, withData: true })
   })
 
-  it('raises Redis with its keys and its password', async () => {
+  it('upgrades Redis with its keys and password', async () => {
     const service = `${app}-redis`
     await done({ kind: 'database.add', app, engine: 'redis', image: image('redis:7'), node: 'node2' })
     const url = variable('REDIS_URL')

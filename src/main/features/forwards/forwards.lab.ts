@@ -1,4 +1,4 @@
-// A page fetched from a container on each kind of network, through the link to its node.
+// Fetches a page from a container on each kind of network, through the SSH connection to its node.
 import { rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
@@ -13,7 +13,7 @@ const context: HandlerContext = {
   caller: { via: 'desktop', user: 'ana' },
 }
 
-describe.skipIf(!hasLab)('ports of containers', () => {
+describe.skipIf(!hasLab)('forwarded container ports', () => {
   let deps: LinkDeps
   let app: App
   let connectionId = ''
@@ -48,7 +48,7 @@ describe.skipIf(!hasLab)('ports of containers', () => {
   })
 
   it.each(['ports-overlay', 'ports-plain'])(
-    'of %s answer on this machine until they are closed',
+    'of %s respond on this computer until they are closed',
     async (service) => {
       let task = ''
       await eventually(async () => {

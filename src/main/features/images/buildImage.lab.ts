@@ -1,4 +1,4 @@
-// Images built on the lab's engines and pushed to its registry.
+// Builds images on the lab and pushes them to its registry.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -17,7 +17,7 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
   }
   const image = `registry.lab:5000/built:${Date.now()}`
 
-  it('builds on the engine, pushes, and tells the digest that others can pull', async () => {
+  it('builds, pushes and reports a digest that other nodes can pull', async () => {
     const held = await context({
       Dockerfile:
         'FROM registry.lab:5000/web:1.0\nARG WORD\nCOPY . /built/\nRUN echo "said $WORD" > /built/word && ls /built\n',
@@ -36,7 +36,7 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     const digest = /sha256:[0-9a-f]{64}/.exec(done.detail)?.[0] ?? ''
     expect(done.detail).toContain(`${image}@${digest}`)
     expect(told(done)).toContain('[3/3] RUN')
-    // BuildKit itself names steps with their arguments, in the log that docker shows, too
+    // The log is not checked: BuildKit expands build arguments in step names, as it does for the Docker CLI.
     expect(JSON.stringify([done.action, done.commands, done.title])).not.toContain('it$1')
     expect(
       labScript(
@@ -69,7 +69,7 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     expect(listed).not.toMatch(/secret\.txt/)
   })
 
-  it('names the step that failed, and what it printed is in the log', async () => {
+  it('reports the failed step and logs its output', async () => {
     const held = await context({
       Dockerfile: 'FROM registry.lab:5000/web:1.0\nRUN echo before it breaks; exit 7\n',
     })
@@ -84,7 +84,7 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     expect(told(done)).toContain('before it breaks')
   })
 
-  it('gives a build secret to the step that asks for it, and leaves it nowhere', async () => {
+  it('passes a build secret to its step without recording it', async () => {
     const held = await context({
       Dockerfile:
         'FROM registry.lab:5000/web:1.0\nRUN --mount=type=secret,id=token wc -c < /run/secrets/token > /size\n',
@@ -98,13 +98,13 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     ).toBe('9')
   })
 
-  it('a Dockerfile that is wrong as such is a failed build too', async () => {
+  it('reports a Dockerfile syntax error as a failed build', async () => {
     const held = await context({ Dockerfile: 'FROM registry.lab:5000/web:1.0\nRUNN x\n' })
     const done = await lab.ended({ kind: 'image.build', context: held, image })
     expect(done.error).toMatchObject({ code: 'build.failed' })
   })
 
-  it('a push that nobody takes says so, and that the image is there', async () => {
+  it('reports a failed push, and that the image was still built', async () => {
     const held = await context({ Dockerfile: 'FROM registry.lab:5000/web:1.0\n' })
     const done = await lab.ended(
       { kind: 'image.build', context: held, image: 'registry.lab:5999/built:1' },
@@ -116,7 +116,7 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     })
   })
 
-  it('is stopped in the middle of a step', async () => {
+  it('can be stopped during a step', async () => {
     const held = await context({
       Dockerfile: 'FROM registry.lab:5000/web:1.0\nRUN echo begun && sleep 300\n',
     })
@@ -125,7 +125,7 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     expect((await lab.stop(begun)).state).toBe('stopped')
   })
 
-  it('refuses a Dockerfile that is not there, and names those that are', async () => {
+  it('rejects a missing Dockerfile and lists the available ones', async () => {
     const held = await context({ 'docker/Dockerfile.web': 'FROM scratch\n' })
     await expect(lab.run({ kind: 'image.build', context: held, image })).rejects.toMatchObject({
       code: 'input.invalid',

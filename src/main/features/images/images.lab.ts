@@ -1,4 +1,5 @@
-// Images on a real swarm: what services and their rollback need stays, the rest goes; one node that fails stops no other.
+// Image pruning on a real swarm. Images that services or rollbacks need are kept, and one failing node does
+// not block the others.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ImagesReading } from '../../../shared/model/image.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -6,7 +7,7 @@ import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const registry = 'registry.lab:5000'
 const nodes = ['node1', 'node2', 'node3']
-/** `web:1.0`, whether the node has it by its tag or, as after a pull for a service, by its digest alone. */
+/** Includes digests, because an image that was pulled for a service has no tag. */
 const imagesOn = (node: number): string[] =>
   dockerOn(node, 'images', '--digests', '--format', '{{.Repository}}:{{.Tag}}@{{.Digest}}')
     .split('\n')
@@ -40,7 +41,7 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
     return last
   }
 
-  it('says what needs an image, on all nodes', async () => {
+  it('reports what uses each image on every node', async () => {
     const { images, nodes: read3, spaces } = await read()
     expect(read3.map(({ state }) => state)).toEqual(['read', 'read', 'read'])
     const needs = (name: string): string[] | undefined =>
@@ -53,8 +54,8 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
     expect(spaces.every(({ imageBytes }) => imageBytes > 0)).toBe(true)
   })
 
-  it('frees what nothing needs on the nodes that answer, and names the one that does not', async () => {
-    // Used a moment ago: an hour is kept unless told otherwise.
+  it('prunes unused images on reachable nodes, and reports the unreachable node', async () => {
+    // By default, images that were used in the last hour are kept.
     expect(await lab.ended({ kind: 'image.prune', nodes })).toMatchObject({ state: 'converged' })
     expect(imagesOn(1).join()).toContain(digests.chatty)
 
@@ -69,7 +70,7 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
       labScript('heal', 'node3')
     }
     expect(imagesOn(1).join()).not.toContain(digests.chatty)
-    // A container that was made and never started needs its image, too.
+    // A container that was created but never started still needs its image.
     expect(imagesOn(2).join()).toContain(digests.chatty)
     for (const node of [1, 2]) {
       expect(imagesOn(node).join()).toContain(digests.web1)
@@ -77,7 +78,7 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
     }
   })
 
-  it('leaves a rollback all that it needs, even without the registry', async () => {
+  it('keeps the images for a rollback, so it works without the registry', async () => {
     expect(dockerOn(1, 'ps', '-aq', '--filter', 'status=exited')).toBe('')
     labScript(
       'exec',

@@ -1,4 +1,4 @@
-// Figures of real containers against what `docker stats` says of them on the same node, over SSH and through a jump host.
+// Compares container metrics with `docker stats` on the same node, over SSH and through a jump host.
 import { rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
@@ -24,7 +24,7 @@ function parseStats(output: string, name: string): { readonly cpu: number; reado
 const mean = (numbers: readonly number[]): number =>
   numbers.reduce((sum, number) => sum + number, 0) / numbers.length
 
-describe.skipIf(!hasLab)('the figures of the lab', () => {
+describe.skipIf(!hasLab)('metrics on the lab', () => {
   let deps: LinkDeps
   let app: App
   let connectionId = ''
@@ -40,7 +40,7 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
     }
     burn = create('burn', 'while :; do :; done', '--limit-cpu', '0.1')
     hold = create('hold', 'head -c 60000000 /dev/zero >/dev/shm/held; exec sleep 100000')
-    // More than it may hold, again and again: the kernel kills what holds most.
+    // Exceeds its memory limit repeatedly, so the kernel kills its largest process.
     create(
       'hungry',
       'while :; do head -c 60000000 /dev/zero | tail -c 50000000 >/dev/null; sleep 2; done',
@@ -68,7 +68,6 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
     rmSync(deps.homeDir, { recursive: true, force: true })
   })
 
-  /** Those that come until `done` says so. */
   async function watched(
     done: (figures: ClusterFigures, all: readonly ClusterFigures[]) => boolean,
   ): Promise<ClusterFigures[]> {
@@ -84,7 +83,7 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
     return seen
   }
 
-  it('tell of a service that runs out of memory, and how much a CPU limit holds back', async () => {
+  it('report out-of-memory kills and CPU throttling', async () => {
     const throttled = ({ tasks }: ClusterFigures): boolean =>
       tasks.some(({ serviceId, throttledPercent }) => serviceId === burn && (throttledPercent ?? 0) > 25)
     await watched(throttled)
@@ -94,7 +93,7 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
     }
   })
 
-  it('are within 5 % of docker stats on every node, also behind a jump host', async () => {
+  it('are within 5% of docker stats on every node, even behind a jump host', async () => {
     const all = await app.handlers.nodes.list({ connectionId }, context)
     const isWhole = ({ tasks }: ClusterFigures): boolean =>
       tasks.filter(({ serviceId, cpuPercent }) => serviceId === burn && cpuPercent !== null).length === 3 &&
@@ -119,14 +118,14 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
         return Math.abs(cpu - 1) < 0.05 && Math.abs(memory - 1) < 0.05 ? [] : { node, cpu, memory }
       })
     const seen = await watched((_, sofar) => {
-      // In turns with our own readings, so that both see the same busy or idle machine.
+      // Alternate with Swarmdeck's samples, so that both see the same load.
       for (const node of nodes) {
         const output = dockerOn(node, 'stats', '--no-stream', '--format={{.Name}} {{.CPUPerc}} {{.MemUsage}}')
         stats
           .get(node)
           ?.push({ cpu: parseStats(output, 'burn').cpu, memory: parseStats(output, 'hold').memory })
       }
-      // `docker stats` counts one second only: on a busy machine its mean needs more of them.
+      // `docker stats` measures only one second, so a busy host needs more samples for a stable mean.
       return sofar.length === 16 || (sofar.length >= 4 && beyond(sofar).length === 0)
     })
     expect(seen.at(-1)?.missing).toEqual([])

@@ -1,11 +1,11 @@
-// A program that is killed in the middle of a drain with second tasks: the next one takes them back.
+// Swarmdeck is killed during a drain that added temporary replicas. The next start removes them.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killAmid } from '../../../testing/lab/killAmid.ts'
 
-describe.skipIf(!canStartLab)('a drain whose program is killed, on the lab', () => {
+describe.skipIf(!canStartLab)('an interrupted drain, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram | null = null
@@ -23,9 +23,9 @@ describe.skipIf(!canStartLab)('a drain whose program is killed, on the lab', () 
     removeFolder(folder)
   })
 
-  it('has its second tasks taken back by the next program, which names the node that was left paused', async () => {
+  it('removes the temporary replicas at the next start, and reports the paused node', async () => {
     const place = ['--constraint', 'node.hostname!=node1', '--stop-grace-period', '100ms']
-    // So long the second task is watched before the node is drained: the program is dead by then.
+    // The drain monitors the extra task for this long, which leaves time to kill Swarmdeck.
     const watched = ['--update-monitor', '60s']
     const image = 'registry.lab:5000/web:1.0'
     await docker('service', 'create', '--detach', '--name', 'one', ...place, ...watched, image)
@@ -60,7 +60,7 @@ describe.skipIf(!canStartLab)('a drain whose program is killed, on the lab', () 
     await eventually(async () => expect(await replicas('one')).toBe('1'))
     const { context } = program
     const { actions } = program.app.handlers
-    // Written down once the engine has answered, which has done it by then.
+    // The audit entry is written after Docker responds, so it can lag behind the change.
     await eventually(async () => {
       const audit = await actions.audit({ limit: 5 }, context)
       expect(audit.map(({ what }) => what)).toContain('service.scale')
@@ -84,7 +84,7 @@ describe.skipIf(!canStartLab)('a drain whose program is killed, on the lab', () 
     const availability = (): Promise<string> =>
       docker('node', 'inspect', '--format', '{{.Spec.Availability}}', node)
     expect(await availability()).toBe('pause')
-    if (left?.undo === null || left === undefined) throw new Error('it cannot be put back')
+    if (left?.undo === null || left === undefined) throw new Error('The operation has no undo action.')
     await program.ended(connection, left.undo)
     expect(await availability()).toBe('active')
     await eventually(async () => expect(await listed()).toEqual([]))

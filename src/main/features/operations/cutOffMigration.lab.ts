@@ -1,4 +1,4 @@
-// A program that is killed while it copies a volume whose services it has stopped: the next one starts them again.
+// Swarmdeck is killed while it copies a volume whose services it stopped. The next start restarts them.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -9,7 +9,7 @@ import { killAmid } from '../../../testing/lab/killAmid.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 
-describe.skipIf(!canStartLab)('a migration whose program is killed, on the lab', () => {
+describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram | null = null
@@ -33,7 +33,7 @@ describe.skipIf(!canStartLab)('a migration whose program is killed, on the lab',
     removeFolder(folder)
   })
 
-  it('has the services that it had stopped started again by the next program', async () => {
+  it('restarts the stopped services at the next start', async () => {
     const mount = ['--mount', 'type=volume,source=data,target=/data', '--stop-grace-period', '100ms']
     await docker('service', 'create', '--name', 'app', '--replicas', '2', ...mount, image)
     const wish = {
@@ -53,15 +53,15 @@ describe.skipIf(!canStartLab)('a migration whose program is killed, on the lab',
     const connection = await program.connect('node1')
     await program.preview(connection, { kind: 'service.restart', service: 'app' })
     await eventually(async () => expect(await asked()).toBe('data 2'))
-    // Written down once the engine has answered, which has done it by then.
+    // The audit entry is written after Docker responds, so it can lag behind the change.
     await eventually(async () => {
       const audit = await next.app.handlers.actions.audit({ limit: 5 }, next.context)
       expect(audit.map(({ what }) => what)).toContain('service.scale')
     })
 
-    // Where the program was killed before the volume was made, it is made now.
+    // Create the volume in case Swarmdeck was killed before it could.
     await docker('volume', 'create', 'data-2')
-    // The name is taken by half a copy, which can be removed though its container was left too.
+    // The partial copy blocks the name. It can be removed even though its container was also left behind.
     const again = { ...wish, stopFirst: true }
     await expect(program.preview(connection, again)).rejects.toMatchObject({ field: 'name' })
     const half: ActionInput = {

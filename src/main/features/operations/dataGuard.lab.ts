@@ -134,7 +134,7 @@ volumes: { ${volume}: {} }
     await converge({ kind: 'service.restart', service })
     expectWithData(service)
 
-    // With an old volume of that name on another node, only the recorded node is right.
+    // A stale volume with the same name on another node must not attract the task.
     dockerOn(3, 'volume', 'create', service)
     await converge({ kind: 'service.scale', service, replicas: 0 })
     await converge({ kind: 'service.scale', service, replicas: 1 })

@@ -1,4 +1,4 @@
-// What a swarm is left with when several of its nodes go at once, or one manager fewer than it seems, on real machines.
+// Removing or draining several nodes, and quorum checks just after a manager has died.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { told } from '../../../testing/lab/labApp.ts'
@@ -6,7 +6,7 @@ import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../.
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killAmid } from '../../../testing/lab/killAmid.ts'
 
-describe.skipIf(!canStartLab)('a swarm with fewer nodes, on the lab', () => {
+describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram | null = null
@@ -25,12 +25,12 @@ describe.skipIf(!canStartLab)('a swarm with fewer nodes, on the lab', () => {
     removeFolder(folder)
   })
 
-  it('a removal that was killed after the demotion is told, and puts the manager back', async () => {
-    // The one that is killed knows no host key but node1's by itself.
+  it('reports a removal that was interrupted after the demotion, and can undo it', async () => {
+    // Trust all host keys first. Otherwise the process to be killed would know only node1's key.
     const before = await openLabProgram(lab, folder)
     await before.connect('node1')
     await before.close()
-    // Its task does not heed the request to stop, so that the node is long in emptying.
+    // The task ignores SIGTERM, so the drain is slow.
     const place = ['--constraint', 'node.hostname==node3', '--stop-grace-period', '20s']
     const stubborn = ['sh', '-c', "trap '' TERM; while :; do sleep 1; done"]
     await docker('service', 'create', '--name', 'held', ...place, 'registry.lab:5000/web:1.0', ...stubborn)
@@ -54,7 +54,7 @@ describe.skipIf(!canStartLab)('a swarm with fewer nodes, on the lab', () => {
     }
     await eventually(async () => expect(await listed()).toHaveLength(1))
     expect((await listed())[0]?.detail).toMatch(/node3.*worker/)
-    // Promoted first; then, where it was drained too, activated.
+    // The first undo promotes the node. If it was also drained, a second undo activates it.
     await eventually(async () => {
       const [left] = await listed()
       if (left !== undefined && left.undo !== null) await own.ended(connection, left.undo)
@@ -63,7 +63,7 @@ describe.skipIf(!canStartLab)('a swarm with fewer nodes, on the lab', () => {
     })
   })
 
-  it('of nodes that are drained together none takes what leaves another', async () => {
+  it('does not move tasks between nodes that are drained together', async () => {
     const own = await opened()
     const connection = await own.connect('node1')
     await docker(
@@ -103,7 +103,7 @@ describe.skipIf(!canStartLab)('a swarm with fewer nodes, on the lab', () => {
       expect(ended.state, told(ended)).toBe('converged')
     }
     await eventually(async () => expect(await running()).toEqual(Array(6).fill('node1')))
-    // Those that were elsewhere have moved, and each once.
+    // Each task from a drained node has moved exactly once.
     const moved = before.filter((node) => node !== 'node1').length
     expect(moved).toBeGreaterThan(0)
     expect((await docker('service', 'ps', 'web', '-q')).split('\n')).toHaveLength(6 + moved)
@@ -111,10 +111,10 @@ describe.skipIf(!canStartLab)('a swarm with fewer nodes, on the lab', () => {
     await docker('node', 'update', '--availability', 'active', 'node3')
   })
 
-  it('a backup stops no engine while another manager has only just gone down', async () => {
+  it('does not stop Docker for a backup just after another manager has died', async () => {
     const own = await opened()
     const connection = await own.connect('node1')
-    // One that dies says nothing: the list calls it ready for some time yet.
+    // The node list keeps showing a killed manager as ready for a while.
     await lab.exec('node3', 'sh', '-c', 'kill -9 "$(cat /var/run/docker.pid)"')
     const end = await own.run(connection, { kind: 'swarm.backup', node: 'node2' }).then(
       (begun) => own.until(begun, ({ state }) => state !== 'running'),

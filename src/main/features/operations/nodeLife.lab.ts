@@ -1,5 +1,4 @@
-// The life of nodes on real managers: roles and their quorum, drains without a gap, services spread anew; each checked
-// with the docker CLI of another machine.
+// Role changes, zero-downtime drains and rebalancing on a real swarm, verified with the Docker CLI.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
@@ -40,19 +39,19 @@ function made(name: string, ...flags: string[]): void {
   docker('service', 'create', '--detach', '--name', name, ...quick, ...flags, image('web:1.0'))
 }
 
-/** One task on node3 that does not heed the engine's request to stop. */
+/** Runs one task on node3 that ignores SIGTERM. */
 function stubborn(name: string, seconds: number): void {
   const place = ['--constraint', 'node.hostname==node3', '--stop-grace-period', `${seconds}s`]
   const script = "trap '' TERM; while :; do sleep 1; done"
   docker('service', 'create', '--detach', '--name', name, ...place, image('web:1.0'), 'sh', '-c', script)
 }
 
-/** Counts again and again how many tasks of a service run, until it is asked for the smallest count. */
+/** Polls the number of running tasks. The returned function stops polling and returns the lowest count. */
 function watched(service: string): () => Promise<number> {
-  // An engine that does not answer for a moment says nothing about tasks.
+  // A failed request must not count as zero tasks.
   const count = `seen=$(docker service ps --format '{{.CurrentState}}' ${service}) && echo "$seen" | grep -c '^Running'`
   const script = `rm -f /tmp/enough /tmp/counts; while [ ! -e /tmp/enough ]; do ${count} >>/tmp/counts; sleep 0.1; done`
-  // Whatever holds on to our pipe is waited for.
+  // Redirect all streams, or labScript would wait for the background process.
   labScript('exec', 'node1', 'sh', '-c', `(${script}) </dev/null >/dev/null 2>&1 &`)
   return async () => {
     let counts: number[] = []
@@ -65,15 +64,15 @@ function watched(service: string): () => Promise<number> {
   }
 }
 
-describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
+describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
   let lab: LabApp
-  // Patiently: after a change of roles the managers may be choosing who leads, and the engine refuses to change anything.
+  // Retry, because a role change can trigger a leader election, during which Docker rejects changes.
   const clean = (): Promise<number> =>
     eventually(() => {
       const names = docker('service', 'ls', '--filter', 'name=life-', '--format', '{{.Name}}')
       if (names !== '') docker('service', 'rm', ...names.split('\n'))
       for (const node of ['node2', 'node3']) docker('node', 'update', '--availability', 'active', node)
-      // One that was dead or cut off comes back a moment later.
+      // A node that was killed or disconnected takes a moment to become ready.
       expect(docker('node', 'ls', '--format', '{{.Status}}')).toBe('Ready\nReady\nReady')
     })
   beforeAll(async () => {
@@ -85,11 +84,12 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
 
   describe('roles', () => {
     const all = ['node1', 'node2', 'node3']
-    /** A manager that answers, whoever leads. */
-    const counts = expect.stringMatching(/^(?:Leader|Reachable)$/)
+    /** Matches any reachable manager, leader or not. */
+    const reachable = expect.stringMatching(/^(?:Leader|Reachable)$/)
     /**
-     * Makes these the managers, whatever an earlier test left. On a busy machine the lead moves by itself: one that has it and
-     * shall not is a worker for a moment. @param via a manager that stays one
+     * Makes exactly these nodes managers. Leadership can move on a busy host, so a leader that `mayLead`
+     * rejects is demoted briefly.
+     * @param via a node that stays a manager
      */
     const managed = (
       wanted: readonly string[],
@@ -104,13 +104,13 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
           expect(dockerOn(via, 'node', verb, node)).toContain('already')
         }
         expect(seen).toEqual(
-          Object.fromEntries(all.map((node) => [node, wanted.includes(node) ? counts : ''])),
+          Object.fromEntries(all.map((node) => [node, wanted.includes(node) ? reachable : ''])),
         )
         expect(all.filter(isRight)).toEqual(all)
       })
     afterAll(() => managed(['node1']))
 
-    it('promotes, waits until the manager answers, and takes it back with undo', async () => {
+    it('promotes a node, waits until it is reachable, and can undo the promotion', async () => {
       const seen = await lab.preview({ kind: 'node.role', node: 'node2', role: 'manager' })
       expect(seen.consequences[0]?.text).toMatch(/2 managers.*\b2\b/)
       const done = await lab.ended({ kind: 'node.role', node: 'node2', role: 'manager', from: 'worker' })
@@ -119,12 +119,12 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
         commands: ['docker node promote node2'],
         ending: 'detach',
       })
-      // Its own engine takes a moment until it answers as a manager.
+      // The promoted node takes a moment to accept manager requests.
       await eventually(() => expect(managersSeenBy(2)).toMatchObject({ node1: 'Leader', node2: 'Reachable' }))
       await expect(
         lab.run({ kind: 'node.role', node: 'node2', role: 'manager', from: 'worker' }),
       ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'worker', now: 'manager' } })
-      if (done.undo === null) throw new Error('no way back')
+      if (done.undo === null) throw new Error('The operation has no undo action.')
       expect(await lab.ended(done.undo)).toMatchObject({ state: 'converged' })
       expect(managersSeenBy(1)).toMatchObject({ node1: 'Leader', node2: '' })
     })
@@ -137,9 +137,9 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
       expect(managersSeenBy(1)).toMatchObject({ node1: 'Leader' })
     })
 
-    it('refuses to demote while another manager is dead, though the engine would still do it', async () => {
+    it('refuses a demotion while another manager is down, although Docker would allow it', async () => {
       for (const node of ['node2', 'node3']) await lab.ended({ kind: 'node.role', node, role: 'manager' })
-      // One that dies before it has read who the others are never becomes a manager that counts.
+      // A manager that dies before it has received the member list never counts toward the quorum.
       await eventually(() => expect(managersSeenBy(3)).toMatchObject({ node1: 'Leader' }))
       labScript('kill', 'node3')
       try {
@@ -150,7 +150,9 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
         })
         await expect(lab.run(demotion)).rejects.toEqual(refused)
         expect(await lab.preview({ ...demotion, force: true })).toMatchObject({ typedName: 'node2' })
-        await eventually(() => expect(managersSeenBy(2)).toMatchObject({ node1: counts, node2: counts }))
+        await eventually(() =>
+          expect(managersSeenBy(2)).toMatchObject({ node1: reachable, node2: reachable }),
+        )
         const [entry] = await lab.app.handlers.actions.audit({ limit: 1 }, lab.context)
         expect(entry).toMatchObject({ what: 'node.role', outcome: 'refused', target: 'node2' })
       } finally {
@@ -159,18 +161,18 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
       await eventually(() => expect(managersSeenBy(1)['node3']).toBe('Reachable'))
     })
 
-    it('demotes the leader that the connection leads to, and says that it needs another manager', async () => {
+    it('demotes the connected leader, and reports that the connection needs another manager', async () => {
       await managed(all, (node) => node === 'node1')
       const seen = await lab.preview({ kind: 'node.role', node: 'node1', role: 'worker' })
       expect(seen.consequences.map(({ text }) => text)).toEqual(
-        expect.arrayContaining(['node1 leads.', 'This connection leads to node1.']),
+        expect.arrayContaining(['node1 is the leader.', 'Swarmdeck is connected through node1.']),
       )
-      // It waits until node3, which was dead a moment ago, has read who the others are.
+      // The demotion waits until node3, which just restarted, has received the member list.
       const done = await lab.ended({ kind: 'node.role', node: 'node1', role: 'worker' })
       try {
         expect(done).toMatchObject({ state: 'converged', undo: null })
         expect(done.detail).toMatch(/another manager/)
-        // Who follows the leader may hear of it a moment later.
+        // Followers may see the change a moment later.
         await eventually(() => {
           const seenByOther = managersSeenBy(2)
           expect(seenByOther['node1']).toBe('')
@@ -183,7 +185,7 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
       await eventually(() => expect(managersSeenBy(1)['node1']).toBe('Reachable'))
     })
 
-    it('demotes a leader elsewhere: the lead moves on, and the last of the others goes too', async () => {
+    it('demotes a leader on another node, and then the remaining extra manager', async () => {
       await managed(all, (node) => node !== 'node1', 2)
       const [leader = ''] = Object.entries(managersSeenBy(1)).find(([, status]) => status === 'Leader') ?? []
       expect(leader).not.toBe('node1')
@@ -205,10 +207,10 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
   })
 
   describe('drains', () => {
-    it('leaves a gap without a second task, and none with one', async () => {
+    it('avoids downtime only if it scales up first', async () => {
       for (const scaleUpFirst of [false, true]) {
-        // It runs once it is healthy, three seconds after its start: long enough for the gap to be seen, and for what closes it
-        // to be told from luck. A drain heeds no restart delay.
+        // The health check delays each task by three seconds, so that downtime is reliably visible. A restart
+        // delay would not work, because drains ignore it.
         const slowly = ['--health-cmd', 'ls', '--health-interval', '3s']
         made('life-one', '--constraint', 'node.hostname!=node1', ...slowly)
         await running('life-one', 1)
@@ -222,15 +224,15 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
         expect(replicasOf('life-one')).toBe('1')
         expect(availabilityOf(node)).toBe('drain')
         if (scaleUpFirst) expect(done.steps.map(({ state }) => state)).toEqual(Array(6).fill('done'))
-        if (done.undo === null) throw new Error('no way back')
+        if (done.undo === null) throw new Error('The operation has no undo action.')
         expect(await lab.ended(done.undo)).toMatchObject({ state: 'converged' })
         expect(availabilityOf(node)).toBe('active')
         docker('service', 'rm', 'life-one')
       }
     })
 
-    it('stopped while second tasks start: takes them back, leaves the node paused, and offers to activate', async () => {
-      // The second task is watched for so long: it is stopped before.
+    it('if stopped while scaling up, scales back, leaves the node paused and offers to activate it', async () => {
+      // The long monitor period leaves time to stop the drain.
       made('life-stop', '--constraint', 'node.hostname!=node1', '--update-monitor', '60s')
       await running('life-stop', 1)
       const [node = ''] = nodesOf('life-stop')
@@ -245,7 +247,7 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
       expect(stopped.undo).toMatchObject({ kind: 'node.availability', availability: 'active' })
     })
 
-    it('stopped while tasks leave: says that the node goes on being drained', async () => {
+    it('if stopped while tasks move, reports that the node keeps draining', async () => {
       stubborn('life-slow', 30)
       await running('life-slow', 1)
       const drain = await lab.run({ kind: 'node.drain', node: 'node3' })
@@ -257,7 +259,7 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
       expect(availabilityOf('node3')).toBe('drain')
     })
 
-    it('a second task that cannot start ends it before anything was drained, and is taken back', async () => {
+    it('fails before draining and scales back if the extra task cannot start', async () => {
       dockerOn(2, 'pull', '--quiet', image('web:1.0'))
       dockerOn(2, 'tag', image('web:1.0'), 'only-here:1')
       const flags = ['--stop-grace-period', '100ms', '--restart-delay', '100ms', '--no-resolve-image']
@@ -273,7 +275,7 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
       expect(availabilityOf('node2')).toBe('pause')
     })
 
-    it('goes on after the cable was out in the middle of it', async () => {
+    it('continues after a network outage', async () => {
       stubborn('life-cut', 25)
       await running('life-cut', 1)
       const drain = await lab.run({ kind: 'node.drain', node: 'node3' })
@@ -290,8 +292,8 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
     })
   })
 
-  describe('spreading anew', () => {
-    it('restarts services one by one until they lie evenly, and stops between two', async () => {
+  describe('rebalancing', () => {
+    it('restarts services one by one to spread their tasks, and can stop between services', async () => {
       for (const node of ['node2', 'node3']) docker('node', 'update', '--availability', 'drain', node)
       const fast = ['--replicas', '3', '--update-parallelism', '1', '--update-delay', '0s']
       for (const name of ['life-a', 'life-b']) made(name, ...fast)

@@ -1,5 +1,5 @@
-// Nodes taken out of a real swarm: alive ones that are told to leave, dead ones, and one that dies on the way; each
-// checked on the machine itself, which joins again after.
+// Removes live, dead and dying nodes from a real swarm. Each result is checked on the node itself, which
+// rejoins afterward.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { addressOfNode, hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -12,7 +12,7 @@ const names = (): string[] => docker('node', 'ls', '--format', '{{.Hostname}}').
 const stateOf = (node: string): string => docker('node', 'inspect', '--format', '{{.Status.State}}', node)
 const swarmOn = (node: number): string => dockerOn(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
 
-/** Whether it is a worker of the swarm that takes tasks, and knows of it. */
+/** Checks both the node's own view and the manager's. */
 const isWhole = (node: number): boolean =>
   swarmOn(node) === 'active' &&
   tryOn(
@@ -25,9 +25,9 @@ const isWhole = (node: number): boolean =>
     `node${node}`,
   ).trim() === 'ready active worker'
 
-/** Whatever became of it: out of the swarm, and in again as a worker. */
+/** Removes the node from the swarm, whatever its state, and joins it again as a worker. */
 async function rejoined(node: number): Promise<void> {
-  // A manager that leaves before the others let it go takes their quorum along.
+  // A manager that leaves before it is demoted can break the quorum.
   await eventually(() => {
     tryOn(1, 'docker', 'node', 'demote', `node${node}`)
     const still = '{{with .ManagerStatus}}{{.Addr}}{{end}}'
@@ -47,7 +47,7 @@ async function rejoined(node: number): Promise<void> {
   }
   const token = docker('swarm', 'join-token', '-q', 'worker')
   const own = ['--advertise-addr', addressOfNode(node)]
-  // After twenty seconds the command gives up, while its engine goes on joining.
+  // The command times out after 20 seconds, but Docker keeps joining in the background.
   tryOn(node, 'docker', 'swarm', 'join', '--token', token, ...own, `${addressOfNode(1)}:2377`)
   await eventually(() => expect(stateOf(`node${node}`)).toBe('ready'))
 }
@@ -55,7 +55,7 @@ async function rejoined(node: number): Promise<void> {
 function made(name: string, ...flags: string[]): void {
   docker('service', 'create', '--detach', '--name', name, '--stop-grace-period', '100ms', ...flags, image)
 }
-/** One task on node3 that does not heed the engine's request to stop. */
+/** Runs one task on node3 that ignores SIGTERM. */
 function stubborn(name: string): void {
   const place = ['--constraint', 'node.hostname==node3', '--stop-grace-period', '60s']
   const script = "trap '' TERM; while :; do sleep 1; done"
@@ -71,14 +71,14 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     lab = await labApp()
   })
   afterAll(() => lab.close())
-  // Also after a failure: the next test begins on the whole swarm.
+  // Each test needs the complete swarm, even after a failure.
   afterEach(async () => {
     const services = docker('service', 'ls', '--filter', 'name=gone-', '--format', '{{.Name}}')
     if (services !== '') docker('service', 'rm', ...services.split('\n'))
     for (const node of [2, 3]) if (!isWhole(node)) await rejoined(node)
   })
 
-  it('empties a worker, has it leave, and removes it; nothing of the swarm runs there', async () => {
+  it('drains a worker, makes it leave and removes it', async () => {
     made('gone-web', '--replicas', '3')
     await eventually(() => expect(runsOn(3).length).toBeGreaterThan(0))
     const seen = await lab.preview({ kind: 'node.remove', node: 'node3' })
@@ -101,7 +101,7 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     expect(entry?.command).toContain('docker swarm leave')
   })
 
-  it('demotes a manager before', async () => {
+  it('demotes a manager first', async () => {
     await lab.ended({ kind: 'node.role', node: 'node2', role: 'manager' })
     const done = await lab.ended({ kind: 'node.remove', node: 'node2' })
     expect(done, told(done)).toMatchObject({ state: 'converged' })
@@ -111,7 +111,7 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     expect(swarmOn(2)).toBe('inactive')
   })
 
-  it('removes a dead worker, which does not know of it', async () => {
+  it('removes a dead worker, and explains how to make it leave', async () => {
     labScript('kill', 'node3')
     try {
       await eventually(() => expect(stateOf('node3')).toBe('down'))
@@ -126,7 +126,7 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     }
   })
 
-  it('removes a dead manager of three, whose quorum is held by the others', async () => {
+  it('removes a dead manager while the other two hold the quorum', async () => {
     for (const node of ['node2', 'node3']) await lab.ended({ kind: 'node.role', node, role: 'manager' })
     labScript('kill', 'node3')
     try {
@@ -141,7 +141,7 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     expect(back).toMatchObject({ state: 'converged' })
   })
 
-  it('goes on with a node that dies while it is emptied', async () => {
+  it('continues if the node dies during the drain', async () => {
     stubborn('gone-slow')
     await eventually(() => expect(runsOn(3)).toHaveLength(1))
     const removal = await lab.run({ kind: 'node.remove', node: 'node3' })
@@ -158,8 +158,8 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     }
   })
 
-  it('stopped in the middle leaves it in the swarm, set to drain', async () => {
-    // It was dead a moment ago: the way to it is found first.
+  it('leaves the node in the swarm, set to drain, if it is stopped midway', async () => {
+    // The node was just restarted, so wait until Swarmdeck can reach it.
     await eventually(async () => {
       await lab.preview({ kind: 'node.remove', node: 'node3' })
     })
@@ -174,7 +174,7 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     docker('node', 'update', '--availability', 'active', 'node3')
   })
 
-  it('without a link to it is refused, and by force leaves it believing that it is in the swarm', async () => {
+  it('requires force without SSH access, and the node then still considers itself a member', async () => {
     const unlinked = await labApp([1])
     try {
       const removal = { kind: 'node.remove', node: 'node3' } as const
@@ -192,7 +192,7 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     }
   })
 
-  it('never removes the node of the connection through itself', async () => {
+  it('never removes the connected node', async () => {
     await expect(lab.run({ kind: 'node.remove', node: 'node1', force: true })).rejects.toMatchObject({
       code: 'input.invalid',
       field: 'node',

@@ -1,4 +1,4 @@
-// Every action against a real swarm, run through the application's own handlers and checked with the docker CLI there.
+// Runs every action on a real swarm through the app's handlers, and verifies it with the Docker CLI.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { commandLine, type ActionInput } from '../../../shared/actions/index.ts'
@@ -43,7 +43,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     clean()
     network = docker('network', 'create', '-d', 'overlay', 'act-net')
   })
-  // What a test that failed left would be in the way of the next one.
+  // Leftovers from a failed test would break the next one.
   afterEach(clean)
   afterAll(() => opened?.close())
 
@@ -55,7 +55,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     }
     docker('node', 'update', '--availability', 'active', 'node3')
     onNode(1, 'sh', '-c', 'docker volume rm -f act-vol >/dev/null 2>&1 || true')
-    // A network goes only when the tasks on it are gone.
+    // A network can be removed only after its tasks have stopped.
     onNode(
       1,
       'sh',
@@ -64,7 +64,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     )
   }
 
-  /** A service that stops and settles quickly; the form knows no stop grace period. */
+  /** Creates a service that stops and converges quickly. Uses the CLI, because drafts have no stop grace period. */
   function made(name: string, ...flags: string[]): void {
     docker(
       'service',
@@ -105,7 +105,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     return done
   }
 
-  it('creates what the printed docker command creates, field by field', { tags: 'core' }, async () => {
+  it('creates the same spec as the displayed docker command', { tags: 'core' }, async () => {
     const draft = draftOf({
       name: 'act-full',
       image: image('chatty:1.0'),
@@ -155,7 +155,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     await converged({ kind: 'service.create', draft })
     const ours = specOf('act-full')
     const [command = ''] = commandLine({ kind: 'service.create', draft: { ...draft, name: 'act-twin' } })
-    // The twin need not run, it could not beside the first: only its spec is compared.
+    // Only the twin's spec is compared. It cannot run, because the first service holds its host port.
     onNode(1, 'sh', '-c', command.replace('service create', 'service create --detach'))
     expect({ ...ours, Name: 'act-twin' }).toEqual(specOf('act-twin'))
     expect(JSON.stringify(ours)).toContain(network)
@@ -164,7 +164,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     expect(docker('service', 'ls', '-q', '--filter', 'name=act-full')).toBe('')
   })
 
-  it('creates the plainest service and a global one as docker does', async () => {
+  it('creates a minimal service and a global service like the Docker CLI', async () => {
     for (const draft of [
       draftOf({ name: 'act-plain', update: null, rollback: null, mode: { kind: 'replicated', replicas: 1 } }),
       draftOf({
@@ -197,7 +197,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     docker('service', 'rm', 'act-global', 'act-plain')
   })
 
-  it('scales up, down and to nothing, and takes it back', { tags: 'core' }, async () => {
+  it('scales up, undoes that, and scales to zero', { tags: 'core' }, async () => {
     made('act-scale')
     const up = await converged({ kind: 'service.scale', service: 'act-scale', replicas: 4, from: 2 })
     expect(up).toMatchObject({
@@ -218,7 +218,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     await converged({ kind: 'service.remove', service: 'act-scale' })
   })
 
-  it('changes only what was asked: everything else of a spec survives untouched', async () => {
+  it('changes only the requested fields of a spec', async () => {
     docker(
       'service',
       'create',
@@ -273,7 +273,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     const scaled = specOf('act-keep')
     docker('service', 'update', '--detach', '--image', image('web:2.0'), 'act-keep')
     const byDocker = specOf('act-keep')
-    // Docker's command gives up where the engine writes down the progress of the update before in the same moment.
+    // Retry, because the CLI fails if Docker records the previous update's progress at the same moment.
     const old = ['--image', image('web:1.0'), '--no-resolve-image', 'act-keep']
     await eventually(() => void docker('service', 'update', '--detach', ...old))
     const op = await converged({ kind: 'service.image', service: 'act-keep', image: image('web:2.0') })
@@ -296,7 +296,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     docker('service', 'rm', 'act-keep')
   })
 
-  it('goes on without a digest where the registry does not know the image, and says so', async () => {
+  it('continues without a digest if the registry lacks the image, and logs that', async () => {
     made('act-none', '--replicas', '0')
     const op = await run({ kind: 'service.image', service: 'act-none', image: image('nothing') })
     expect(op.log.map(({ text }) => text).join('\n')).toMatch(/digest/)
@@ -305,7 +305,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     docker('service', 'rm', 'act-none')
   })
 
-  it('tells paused from rolled back when an update fails', { tags: 'core' }, async () => {
+  it('distinguishes a paused update from a rolled-back update', { tags: 'core' }, async () => {
     made('act-pause', '--update-monitor', '4s')
     made('act-back', '--update-monitor', '4s', '--update-failure-action', 'rollback')
     await steady('act-pause')
@@ -336,7 +336,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     docker('service', 'rm', 'act-pause', 'act-back')
   })
 
-  it('calls a crash loop failed, and waits for a node as long as nobody gives up', async () => {
+  it('fails on a crash loop, but keeps waiting for a suitable node', async () => {
     const crashing = await run({
       kind: 'service.create',
       draft: draftOf({
@@ -386,7 +386,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     docker('service', 'rm', 'act-wait')
   })
 
-  it('notices that someone else changed or removed the service, and stops following when asked', async () => {
+  it('detects external changes and removals, and detaches on request', async () => {
     const nowhere = { constraints: ['node.labels.act-zone==moon'] }
     const changed = await run({ kind: 'service.create', draft: draftOf({ name: 'act-other', ...nowhere }) })
     const removed = await run({ kind: 'service.create', draft: draftOf({ name: 'act-gone', ...nowhere }) })
@@ -402,7 +402,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     docker('service', 'rm', 'act-other', 'act-left')
   })
 
-  it('lands two changes at the same time, both', async () => {
+  it('applies all concurrent changes', async () => {
     made('act-two')
     await Promise.all([
       run({ kind: 'service.scale', service: 'act-two', replicas: 3 }),
@@ -416,7 +416,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     docker('service', 'rm', 'act-two')
   })
 
-  it('drains a node until nothing runs there, pauses it and takes it back', { tags: 'core' }, async () => {
+  it('drains, pauses and reactivates a node', { tags: 'core' }, async () => {
     made('act-drain', '--replicas', '6')
     await steady('act-drain', '6/6')
     const seen = await preview({ kind: 'node.availability', node: 'node3', availability: 'drain' })
@@ -441,7 +441,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     docker('service', 'rm', 'act-drain')
   })
 
-  it('refuses every change on a read-only connection, and writes that down', async () => {
+  it('refuses changes on a read-only connection, and audits the attempt', async () => {
     await app.handlers.connections.update({ id: connectionId, readOnly: true }, context)
     try {
       await expect(run({ kind: 'service.remove', service: 'act-any' })).rejects.toMatchObject({
@@ -454,14 +454,14 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     }
   })
 
-  it('takes no near miss of a name for the thing itself', async () => {
+  it('does not accept a short ID prefix as a node name', async () => {
     const node = docker('node', 'inspect', '--format', '{{.ID}}', 'node3')
     await expect(
       run({ kind: 'node.availability', node: node.slice(0, 2), availability: 'drain' }),
     ).rejects.toMatchObject({ code: expect.stringMatching(/engine\.notFound|input\.invalid/) })
   })
 
-  it('logged no error on the way', () => {
+  it('logged no errors', () => {
     expect(app.logged.filter((line) => line.includes('"level":"error"'))).toEqual([])
   })
 })

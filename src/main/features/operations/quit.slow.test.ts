@@ -83,7 +83,7 @@ test('a drain that only paused its node removes the extra tasks and activates th
   const before = await modes()
   await runUntil(
     { kind: 'node.drain', node, scaleUpFirst: true, acceptDataLoss: true },
-    atStep(/elsewhere too/),
+    atStep(/also runs? on another node/),
   )
   expect(await modes()).not.toEqual(before)
   await restart()

@@ -1,4 +1,4 @@
-// Every action on the swarm as such, on real machines that begin without one, checked with the docker CLI there.
+// Runs every swarm-level action on real hosts that start without a swarm, verified with the Docker CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
@@ -12,9 +12,8 @@ const context: HandlerContext = {
   signal: new AbortController().signal,
   caller: { via: 'rest', user: 'tester' },
 }
-/** Every token and key that was ever shown. */
 const shown = new Set<string>()
-/** All that was answered but for what was asked for by name. */
+/** Every response, except those to explicit requests for a token or key. */
 const answered: unknown[] = []
 const ids = new Map<string, string>()
 let lab: FreshLab
@@ -60,7 +59,7 @@ const converged = async (node: string, input: ActionInput): Promise<Operation> =
   expect(end).toMatchObject({ state: 'converged', error: null })
   return end
 }
-/** The live picture as a page sees it. */
+/** Reads the live cluster state, as the interface does. */
 const health = (node: string) => app.handlers.cluster.health({ connectionId: idOf(node) }, context)
 const details = (node: string) => noted(app.handlers.swarm.details({ connectionId: idOf(node) }, context))
 
@@ -75,7 +74,7 @@ async function unlockKey(): Promise<string> {
   return key
 }
 
-describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
+describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3 })
     app = await testApp()
@@ -89,7 +88,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     await lab?.down()
   })
 
-  it('makes a swarm where there was none, and the picture is live at once', async () => {
+  it('initializes a swarm and loads its state immediately', async () => {
     await expect(health('node1')).rejects.toMatchObject({ code: 'swarm.none' })
     expect(await app.handlers.swarm.standing({ connectionId: idOf('node1') }, context)).toEqual({
       nodeName: 'node1',
@@ -107,7 +106,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
       `docker swarm init --advertise-addr ${lab.address('node1')} --default-addr-pool 10.90.0.0/16 --default-addr-pool-mask-length 26 --autolock`,
     ])
     const end = await converged('node1', init)
-    // Its own node reports to it a moment after it leads.
+    // The node reports as ready shortly after it becomes the leader.
     await eventually(async () => expect((await health('node1')).overall).toBe('healthy'))
     const id = await docker('node1', 'info', '--format', '{{.Swarm.Cluster.ID}}')
     expect(end.target).toMatchObject({ kind: 'cluster', id })
@@ -125,21 +124,21 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     await expect(preview('node1', init)).rejects.toMatchObject({ code: 'swarm.already' })
   })
 
-  it('refuses an address that is none of a machine, and leaves the machine as it was', async () => {
+  it('rejects an unknown advertise address and changes nothing', async () => {
     await expect(run('node2', { kind: 'swarm.init', advertiseAddr: 'eth9' })).rejects.toMatchObject({
       code: 'engine.invalid',
     })
     expect(await localState('node2')).toBe('inactive')
   })
 
-  it('prints the join line that docker prints', async () => {
+  it('shows the same join command as the Docker CLI', async () => {
     for (const role of ['worker', 'manager'] as const) {
       const { command } = await tokenOf(role)
       expect((await docker('node1', 'swarm', 'join-token', role)).split('\n')).toContain(`    ${command}`)
     }
   })
 
-  it('refuses a wrong token, and an address where nobody listens', async () => {
+  it('rejects a wrong token and an unreachable manager', async () => {
     const { token } = await tokenOf('worker')
     const remoteAddrs = [`${lab.address('node1')}:2377`]
     const wrong = `${token.slice(0, -1)}${token.endsWith('x') ? 'y' : 'x'}`
@@ -160,7 +159,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     expect(await localState('node2')).toBe('inactive')
   })
 
-  it('takes a join back that goes nowhere and is stopped', async () => {
+  it('reverts a pending join when it is stopped', async () => {
     const { token } = await tokenOf('worker')
     const begun = await run('node2', {
       kind: 'swarm.join',
@@ -182,7 +181,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     expect(await localState('node2')).toBe('inactive')
   })
 
-  it('lets machines join as what their token says', async () => {
+  it('joins nodes in the role that their token grants', async () => {
     const remoteAddrs = [`${lab.address('node1')}:2377`]
     const worker = (await tokenOf('worker')).token
     const manager = (await tokenOf('manager')).token
@@ -205,7 +204,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     })
   })
 
-  it('changes settings as docker info shows them, and back', async () => {
+  it('changes the settings that docker info shows, and undoes the change', async () => {
     const { settings } = await details('node1')
     const wish = { ...settings, taskHistory: 3, heartbeatSeconds: 7, certificateSeconds: 86_400 }
     const end = await converged('node1', { kind: 'swarm.settings', settings: wish, from: settings })
@@ -221,12 +220,12 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
       run('node1', { kind: 'swarm.settings', settings: { ...wish, taskHistory: 4 }, from: wish }),
     ).rejects.toMatchObject({ code: 'engine.conflict' })
     await docker('node1', 'swarm', 'update', '--task-history-limit', '3')
-    if (end.undo === null) throw new Error('it cannot be undone')
+    if (end.undo === null) throw new Error('The operation has no undo action.')
     await converged('node1', end.undo)
     expect((await details('node1')).settings).toEqual(settings)
   })
 
-  it('rotates join tokens: nodes stay, the token before lets nobody in', async () => {
+  it('rotates one join token without affecting the other token or existing nodes', async () => {
     const old = (await tokenOf('worker')).token
     const manager = (await tokenOf('manager')).token
     await converged('node1', { kind: 'swarm.rotateToken', role: 'worker' })
@@ -239,7 +238,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     )
   })
 
-  it('unlocks a manager whose engine was restarted: not with a wrong key, but with the kept one', async () => {
+  it('unlocks a restarted manager with the saved key, but not with a wrong key', async () => {
     expect(
       await app.handlers.swarm.keepUnlockKey({ connectionId: idOf('node1'), keep: true }, context),
     ).toEqual({
@@ -265,7 +264,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.locked' })
     const { detail } = await converged('node1', { kind: 'swarm.unlock' })
     await eventually(async () => expect((await health('node1')).quorum).toMatchObject({}))
-    // An engine makes none any more after some unlockings, and says so only when it is asked for one.
+    // After some unlocks, Docker can no longer create overlay networks. This only shows when one is created.
     const refusal = await docker('node1', 'network', 'create', '--driver', 'overlay', 'tried').then(
       () => '',
       (error: unknown) => String(error),
@@ -276,7 +275,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     await expect(run('node1', { kind: 'swarm.unlock' })).rejects.toMatchObject({ code: 'engine.conflict' })
   })
 
-  it('unlocks all managers one by one, though the first alone has no leader', async () => {
+  it('unlocks managers one by one, although the first has no quorum on its own', async () => {
     const key = await unlockKey()
     await Promise.all([restart('node1'), restart('node3')])
     for (const node of ['node1', 'node3']) {
@@ -293,7 +292,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     })
   })
 
-  it('rotates the unlock key and a kept one with it, and turns autolock off', async () => {
+  it('rotates the unlock key, updates the saved key, and turns autolock off', async () => {
     const old = await unlockKey()
     await converged('node1', { kind: 'swarm.rotateUnlockKey' })
     const key = await unlockKey()
@@ -310,7 +309,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     })
   })
 
-  it('rotates the CA until every node has a certificate of the new root', async () => {
+  it('rotates the CA and waits until every node has a new certificate', async () => {
     const root = await docker('node1', 'swarm', 'ca')
     const { ca, maskedTokens } = await details('node1')
     expect(await preview('node1', { kind: 'swarm.rotateCa' })).toMatchObject({
@@ -327,7 +326,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     expect(after.maskedTokens).not.toEqual(maskedTokens)
   })
 
-  it('says which machine holds a rotation of the CA up', async () => {
+  it('reports the node that blocks a CA rotation', async () => {
     await lab.lab('kill', 'node2')
     let begun: Operation
     try {
@@ -341,7 +340,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     expect(await ended(begun)).toMatchObject({ state: 'converged' })
   })
 
-  it('lets a worker leave, and guards the managers', async () => {
+  it('lets a worker leave, but not a manager that the quorum needs', async () => {
     await converged('node2', { kind: 'swarm.leave' })
     expect(await localState('node2')).toBe('inactive')
     await expect(health('node2')).rejects.toMatchObject({ code: 'swarm.none' })
@@ -357,16 +356,16 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     expect(await localState('node3')).toBe('inactive')
   })
 
-  it('ends the swarm with its last manager only by force, and the picture with it', async () => {
-    // Since it was unlocked it may make no overlay networks until it starts again.
+  it('requires force for the last manager to leave, and then clears the cluster state', async () => {
+    // After an unlock, Docker may be unable to create overlay networks until it restarts.
     await restart('node1')
-    // It also starts its part in the swarm anew now and then after the other managers went, and refuses meanwhile.
+    // Retry, because Docker sometimes restarts its swarm component after the other managers have left.
     await eventually(async () => void (await docker('node1', 'secret', 'create', 'pin', '/etc/hostname')))
     await eventually(
       async () => void (await docker('node1', 'network', 'create', '--driver', 'overlay', 'back')),
     )
     await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.lastManager' })
-    // The picture hears of the network a moment later.
+    // The network appears in the cluster state a moment later.
     await eventually(async () => {
       const before = await preview('node1', { kind: 'swarm.leave', force: true })
       expect(before).toMatchObject({ typedName: 'node1', destructive: true })
@@ -379,7 +378,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     expect(await localState('node1')).toBe('inactive')
   })
 
-  it('wrote no token and no key anywhere on the way, and logged no error', async () => {
+  it('leaked no tokens or keys, and logged no errors', async () => {
     const audit = await app.handlers.actions.audit({ limit: 500 }, context)
     expect(shown.size).toBeGreaterThan(5)
     const all = [...app.logged, JSON.stringify(audit), JSON.stringify(answered)].join('\n')

@@ -1,5 +1,5 @@
-// Rotating a secret on bad days: the cable is cut, the connected manager dies, the program is killed, a service does not take
-// the new version. Every time it goes on, or it is plain who uses what and the same rotation ends it.
+// Secret rotation during a network outage, a manager crash, a Swarmdeck crash and a failing service. Each
+// time, the rotation either continues, or shows which version each service uses and can be run again.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -24,14 +24,14 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
 
   const docker = async (...words: string[]): Promise<string> =>
     (await lab.exec('node1', 'docker', ...words)).trim()
-  /** Away from node1, which is cut off and killed. */
+  /** Avoids node1, which the tests disconnect and kill. */
   const serve = (name: string, secret: string, ...more: string[]): Promise<string> => {
     const place = ['--constraint', 'node.hostname!=node1', '--secret', `source=${secret},target=pw,mode=0400`]
     const pace = ['--stop-grace-period', '100ms', '--update-monitor', '1s', '--restart-delay', '200ms']
     const image = 'registry.lab:5000/web:1.0'
     return docker('service', 'create', '--detach', '--name', name, ...place, ...pace, ...more, image)
   }
-  /** `service secret target` for each, from the engine itself. */
+  /** Returns `<service> <secret> <target>` for each service, read directly from Docker. */
   const uses = async (...services: string[]): Promise<string[]> => {
     const each = '{{range .Spec.TaskTemplate.ContainerSpec.Secrets}}{{.SecretName}} {{.File.Name}}{{end}}'
     const lines = await docker('service', 'inspect', '--format', `{{.Spec.Name}} ${each}`, ...services)
@@ -59,9 +59,9 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
   })
 
   it.each([
-    ['the cable was cut in the middle', 'cut', 'heal'],
-    ['the connected manager died in the middle', 'kill', 'start'],
-  ])('goes on after %s', async (_, harm, mend) => {
+    ['a network outage', 'cut', 'heal'],
+    ['a crash of the connected manager', 'kill', 'start'],
+  ])('continues after %s', async (_, harm, mend) => {
     const secret = `${harm}pw`
     const begun = await begin(secret)
     await lab.lab(harm, 'node1')
@@ -82,7 +82,7 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
     await docker('service', 'rm', ...all(secret))
   })
 
-  it('that was killed with its program is seen, and ended by the next one', async () => {
+  it('is visible after Swarmdeck is killed, and can be finished', async () => {
     const secret = 'killedpw'
     await program.ended(connection, { kind: 'secret.create', name: secret, data: text('first') })
     for (const name of ['a', 'b', 'c']) await serve(`${secret}-${name}`, secret)
@@ -111,13 +111,13 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
   })
 
   it.each([
-    ['stops at it and can be taken back', 'pause', 'pickpw_v2'],
-    ['leaves it to the engine to go back', 'rollback', 'backpw'],
-  ])('of a value that one service cannot use %s', async (_, action, left) => {
+    ['stops at that service and can be reverted', 'pause', 'pickpw_v2'],
+    ['lets Docker roll that service back', 'rollback', 'backpw'],
+  ])('to a value that one service cannot use %s', async (_, action, left) => {
     const secret = action === 'pause' ? 'pickpw' : 'backpw'
     await program.ended(connection, { kind: 'secret.create', name: secret, data: text('good') })
     const picky = `sh -c 'grep -q good /run/secrets/pw && exec sleep 9999'`
-    // What ends only after the engine has stopped watching it counts as taken.
+    // Docker treats the update as successful if the task exits only after the monitor period.
     const policy = ['--update-failure-action', action, '--update-monitor', '5s']
     await serve(`${secret}-a`, secret, '--entrypoint', picky, ...policy)
     await serve(`${secret}-b`, secret)
@@ -130,7 +130,7 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
       `${secret}-a ${left} pw`,
       `${secret}-b ${secret} pw`,
     ])
-    // Nothing was removed, so that there is a way back.
+    // The old version is kept, so the rotation can be reverted.
     expect(await secrets(secret)).toEqual([secret, `${secret}_v2`])
     const back = await program.ended(connection, { ...wanted, data: version(secret) })
     expect(back.state, told(back)).toBe('converged')

@@ -1,4 +1,5 @@
-// Commands in real containers: on the manager, and on a worker whose SSH connection passes a relay that the test can break.
+// Commands in real containers on the manager, and on a worker whose SSH connection goes through a relay
+// that the test can break.
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -69,7 +70,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
     const nodes = dockerOn(1, 'node', 'ls', '-q')
       .split('\n')
       .map((_, index) => index + 1)
-    // Without its host key, node2 cannot be reached past the relay.
+    // Leave node2's host key untrusted, so that it is only reachable through the relay.
     lab = await labApp(nodes.filter((node) => node !== 2))
     const { app, connectionId, context } = lab
     await eventually(async () => {
@@ -127,7 +128,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
     expect(`${ended.detail}${outputOf(ended)}`).toMatch(/nobody-here|nowhere/)
   })
 
-  it('ends every process of a command that times out, and no other', async () => {
+  it('kills every process of a command that times out, and no others', async () => {
     const other = await started(exec('echo started; sleep 700'))
     const container = containerOf('exec-worker')
     const line = 'trap "" TERM; (setsid sleep 601 &); (env -i sleep 602 &); exec env -i sleep 603'
@@ -181,7 +182,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
     expect(processesIn('exec-worker')).not.toContain('sleep 607')
   })
 
-  it('says so if an unreachable node keeps it from stopping or starting a command', async () => {
+  it('reports that it cannot stop or start a command on an unreachable node', async () => {
     const operation = await started(exec('echo started; sleep 608'))
     isRelayUp = false
     breakConnections()

@@ -1,4 +1,4 @@
-// Bad days on real machines: power loss, a cut cable, a closed port, the program's end; and what undo leaves there.
+// Setup on real servers during power loss, network outages, closed ports and a Swarmdeck exit, and undo afterward.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -18,7 +18,7 @@ import { caller, ended, ran, stepOf, undone, type Ended } from '../../../testing
 const nodes = ['node1', 'node2', 'node3', 'node4']
 const autolock = { options: swarmOptions.parse({ autolock: true }) }
 
-describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
+describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
   let lab: FreshLab
   let folder: string
   let program: LabProgram
@@ -39,16 +39,16 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     await lab.exec('node1', 'iptables', '-F', 'INPUT')
   })
 
-  /** Runs it until the step with this beginning is under way. */
+  /** Runs the setup until the step with this title prefix has started. */
   const runUntil = async (id: string, words: string): Promise<Operation> => {
     const operation = await program.setups.session(id).runner.run([], caller)
     await eventually(() => {
       const { state } = stepOf({ operation: program.operations.get(operation.id) }, words)
-      if (state === 'waiting') throw new Error(`${words} has not begun`)
+      if (state === 'waiting') throw new Error(`${words} has not started`)
     })
     return operation
   }
-  /** Takes it up again; all is done then. */
+  /** Resumes the setup and expects it to finish. */
   const goesOn = async (id: string, gone?: readonly string[]): Promise<Ended> => {
     const done = await ran(program, id, gone)
     expect([failed(done.operation), done.operation.state, done.setup.state]).toEqual([
@@ -62,7 +62,7 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     const format = '{{.Hostname}} {{.Status}} {{.ManagerStatus}}'
     const text = await lab.exec('node1', 'docker', 'node', 'ls', '--format', format)
     const lines = text.trim().split('\n')
-    // The lead may have gone to another one meanwhile.
+    // The leader may have changed.
     return lines.map((line) => line.trim().replace('Leader', 'Reachable')).sort()
   }
   const whole = ['node1 Ready Reachable', 'node2 Ready Reachable', 'node3 Ready Reachable', 'node4 Ready']
@@ -71,11 +71,11 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
   const states = (): Promise<string[]> => Promise.all(nodes.map(state))
 
   it.each([
-    ['the power loss of the second manager, which takes the majority', 'node2', 'kill', 'start'],
-    // Also where it was cut between the engine's request and its certificate, which leaves a neverJoined node in the list.
-    ['a cut cable', 'node3', 'cut', 'heal'],
+    ['a power loss on the second manager that breaks the quorum', 'node2', 'kill', 'start'],
+    // The outage can fall between the join request and the certificate, which leaves a `neverJoined` node.
+    ['a network outage', 'node3', 'cut', 'heal'],
   ])(
-    'by %s stops and names it; once that is back it goes on',
+    'stops after %s, names the server, and resumes once it is back',
     async (_, node, verb, remedy) => {
       const id = await labDraft(program, lab, nodes, 3)
       const run = await runUntil(id, `Join ${node}`)
@@ -90,7 +90,7 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     600_000,
   )
 
-  it('by machines that never come back goes on without them, also where one took the majority with it', async () => {
+  it('continues without lost servers, even if one of them broke the quorum', async () => {
     const id = await labDraft(program, lab, nodes, 3)
     const run = await runUntil(id, 'Join node2')
     await Promise.all(['node2', 'node4'].map((node) => lab.lab('kill', node)))
@@ -106,11 +106,11 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     await Promise.all(['node2', 'node4'].map((node) => lab.lab('start', node)))
   }, 900_000)
 
-  it('by a second manager that forgets its half join begins the cluster anew on the first, and goes on', async () => {
-    // A locked manager could not do that: autolock waits until all are in.
+  it('forces a new cluster and continues if the second manager loses its swarm state', async () => {
+    // This would fail on a locked manager, so autolock is enabled only after all nodes have joined.
     const id = await labDraft(program, lab, nodes, 3, autolock)
     await runUntil(id, 'Join node2')
-    // Its engine was asked: the join goes on without the program.
+    // Docker has received the request, so the join continues without Swarmdeck.
     await eventually(async () => expect(await state('node2')).not.toBe('inactive'))
     await program.end()
     await eventually(async () => expect(await listed()).toContain('node2 Ready Reachable'))
@@ -123,10 +123,10 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     expect(await listed()).toEqual(whole)
   }, 600_000)
 
-  it('by the power loss of a first manager that comes back locked unlocks it and goes on', async () => {
+  it('unlocks a first manager that is locked after a power loss, and continues', async () => {
     const id = await labDraft(program, lab, nodes.slice(0, 3), 3, autolock)
     const run = await runUntil(id, 'Test the network')
-    // As where the answer to this run's own request for it is lost.
+    // Simulate a lost response to the setup's own autolock request.
     await lab.exec('node1', 'docker', 'swarm', 'update', '--autolock=true')
     program.operations.detach(run.id)
     await ended(program, run, id)
@@ -139,7 +139,7 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     expect(program.setups.unlockKey(id)).toBe(told)
   }, 600_000)
 
-  it('by the power loss of a first manager that somebody made lock itself is undone there, too', async () => {
+  it('can be undone on a first manager that was locked outside Swarmdeck', async () => {
     const id = await labDraft(program, lab, nodes.slice(0, 2), 1)
     const run = await runUntil(id, 'Join node2')
     await lab.exec('node1', 'docker', 'swarm', 'update', '--autolock=true')
@@ -151,7 +151,7 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     expect((await states()).slice(0, 2)).toEqual(['inactive', 'inactive'])
   }, 600_000)
 
-  it('by a closed port names the machine that cannot join; opened, it goes on', async () => {
+  it('names the server that a closed port keeps from joining, and resumes once it is open', async () => {
     const rule = ['INPUT', '-p', 'tcp', '--dport', '2377', '-s', lab.address('node4'), '-j', 'DROP']
     const id = await labDraft(program, lab, nodes, 1)
     await lab.exec('node1', 'iptables', '-I', ...rule)
@@ -163,10 +163,10 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     expect(await listed()).toEqual(['node1 Ready Reachable', 'node2 Ready', 'node3 Ready', 'node4 Ready'])
   }, 600_000)
 
-  it('by an engine that does not find the others on the overlay has it started again', async () => {
+  it('restarts Docker on a node that cannot find its overlay peers', async () => {
     const id = await labDraft(program, lab, nodes, 3)
     const closed = ['tcp', 'udp'].map((protocol) => `iptables -I INPUT -p ${protocol} --dport 7946 -j DROP`)
-    // Until its engine starts anew it hears nobody; the service's script reads this file.
+    // Block gossip until Docker restarts: its init script sources /etc/default/docker.
     const untilStart = `${closed.join('; ')}; echo 'iptables -F INPUT' >>/etc/default/docker`
     await lab.exec('node3', 'sh', '-c', untilStart)
     expect(stepOf(await goesOn(id), 'Test the network').detail).toContain('12 of 12')
@@ -174,7 +174,7 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     expect(await listed()).toEqual(whole)
   }, 600_000)
 
-  it('by the user in the middle of the test leaves nothing of that test, and undo nothing of the swarm', async () => {
+  it('cleans up the network test if the user stops it, and undo removes the swarm', async () => {
     const id = await labDraft(program, lab, nodes, 1)
     const run = await runUntil(id, 'Test the network')
     await eventually(async () =>
@@ -184,7 +184,7 @@ describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
     const { operation, setup } = await ended(program, run, id)
     expect([operation.state, setup.state]).toEqual(['stopped', 'stopped'])
     expect(await lab.exec('node1', 'docker', 'service', 'ls', '-q')).toBe('')
-    // The swarm has forgotten it; each node drops it with its last container.
+    // The network is removed from the swarm, but stays on each node until its last container exits.
     await eventually(async () => {
       const left = await lab.exec('node1', 'docker', 'network', 'ls', '--filter', 'name=swarmdeck')
       expect(left.trim().split('\n')).toHaveLength(1)

@@ -1,5 +1,5 @@
-// A machine that loses its power, or its cable, in each step of a run on real hosts: what the run says then, and how it goes
-// on. The same set-up is run and undone for every step; `badDays.lab.ts` has the days that are bad in other ways.
+// A server loses power or its network in each setup step. The same setup is run and undone for every case.
+// `failures.lab.ts` covers other kinds of failure.
 import { execFile, execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
@@ -23,17 +23,17 @@ const managers = 3
 const script = join(import.meta.dirname, '../../../../e2e/lab/lab.sh')
 
 interface BadDay {
-  /** The beginning of its title. */
+  /** A prefix of the step's title. */
   readonly step: string
   readonly machine: string
   readonly how: 'kill' | 'cut'
-  /** `before`: gone before the step asks it anything. `amid`: goes while the step is at it. */
+  /** `before`: the server fails before the step contacts it. `amid`: it fails during the step. */
   readonly when: 'before' | 'amid'
 }
 
-/** The machine that each step is about, or that it asks. */
+/** Each step, with the server that it contacts. */
 const steps: ReadonlyArray<readonly [step: string, machine: string]> = [
-  ['Check all machines', 'node3'],
+  ['Check all servers', 'node3'],
   ['Create the swarm', 'node1'],
   ['Join node2', 'node2'],
   ['Join node4', 'node4'],
@@ -44,34 +44,34 @@ const everyDay = steps.flatMap(([step, machine]) =>
     (['kill', 'cut'] as const).map((how): BadDay => ({ step, machine, how, when })),
   ),
 )
-/** What `badDays.lab.ts` does not have, once each; a day takes half a minute, mostly for silence to be noticed. */
+/** Only the cases that `failures.lab.ts` lacks. Each takes half a minute, mostly spent waiting for timeouts. */
 const telling: readonly BadDay[] = [
   { step: 'Create the swarm', machine: 'node1', how: 'cut', when: 'amid' },
-  // Another manager is asked then.
+  // The setup must fall back to another manager.
   { step: 'Test the network', machine: 'node1', how: 'cut', when: 'before' },
   { step: 'Test the network', machine: 'node3', how: 'kill', when: 'amid' },
 ]
 const days = thorough ? everyDay : telling
 
 if (canStartLab && !thorough) {
-  // oxlint-disable-next-line no-console -- a part that is left out says why
+  // oxlint-disable-next-line no-console -- explains why some cases are skipped
   console.warn(
-    `everyStep.lab: ${telling.length} of ${everyDay.length} bad days, for time; all with SWARMDECK_LAB_THOROUGH=1`,
+    `serverLoss.lab: running ${telling.length} of ${everyDay.length} scenarios to save time. Set SWARMDECK_LAB_THOROUGH=1 to run all.`,
   )
 }
 
-describe.skipIf(!canStartLab)('a machine that is lost in the middle of a run, on the lab', () => {
+describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram
   let id = ''
-  /** Waits for its step to begin. */
+  /** The scenario that is waiting for its step to start. */
   let armed: BadDay | null = null
   let struck: Promise<unknown> = Promise.resolve()
 
   const strike = ({ how, machine, when }: BadDay): void => {
     const env = { ...process.env, LAB: lab.folder }
-    // The whole program stands still meanwhile: not one request of this step is sent before.
+    // The synchronous call blocks Swarmdeck, so the step sends no request before the failure.
     if (when === 'before') execFileSync(script, [how, machine], { env })
     else
       struck = new Promise((resolve, reject) => {
@@ -116,16 +116,16 @@ describe.skipIf(!canStartLab)('a machine that is lost in the middle of a run, on
     [`${state}: ${detail}`, ...all.map((step) => `${step.title} ${step.state}: ${step.detail}`)].join('\n')
 
   it.each(days)(
-    '$machine, $how $when “$step”: the run stops, says what is so, and goes on once it is back',
+    '$machine, $how $when “$step”: the setup stops, reports why, and resumes once the server is back',
     async (day) => {
       const { machine, how } = day
       armed = day
       const { operation: first, setup } = await ran(program, id)
       await struck
       const said = inWords(first)
-      expect(armed, `the step was never begun\n${said}`).toBeNull()
+      expect(armed, `The step never started.\n${said}`).toBeNull()
       await lab.lab(how === 'kill' ? 'start' : 'heal', machine)
-      // What goes when nothing is left to do, or where others do as well, keeps nobody.
+      // The setup can still succeed if it no longer needed the server, or could use another one.
       if (first.state !== 'converged') {
         expect([first.state, setup.state], said).toEqual(['failed', 'stopped'])
         expect(first.error?.message, said).toContain(machine)
@@ -143,7 +143,7 @@ describe.skipIf(!canStartLab)('a machine that is lost in the middle of a run, on
           'node4 Ready',
         ])
       })
-      // The network of the test stays on a node until its last container is gone.
+      // The test network stays on a node until its last container is gone.
       await eventually(async () => {
         const overlays = ['network', 'ls', '-f', 'driver=overlay', '--format', '{{.Name}}']
         expect(await docker('node1', ...overlays)).toEqual(['ingress'])

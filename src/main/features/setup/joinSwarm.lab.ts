@@ -1,4 +1,4 @@
-// Machines added to a swarm that is there, through its saved connection and its node links; and taken out of it again.
+// Adds servers to an existing swarm through its saved connections, and removes them again.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import {
@@ -11,7 +11,7 @@ import {
 } from '../../../testing/lab/setupApp.ts'
 import { ran, stepOf, undone } from '../../../testing/setup/programFixture.ts'
 
-describe.skipIf(!canStartLab)('a swarm that grows, on the lab', () => {
+describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
   const folder = freshFolder()
   const { signal } = new AbortController()
   let lab: FreshLab
@@ -26,7 +26,7 @@ describe.skipIf(!canStartLab)('a swarm that grows, on the lab', () => {
     program = await openProgram(folder)
     const saved = { name: 'old', readOnly: false, endpoint: lab.ssh('node1') }
     connectionId = (await program.clusters.add(saved)).id
-    // The key of node1 is pinned by the connection, that of node2 by a way of its own.
+    // The cluster connection pins node1's host key, and a custom route pins node2's.
     const nodeId = await lab.exec('node2', 'docker', 'info', '--format', '{{.Swarm.NodeID}}')
     await program.clusters.get(connectionId).feed.synced(signal)
     await program.nodeLinks.set(connectionId, nodeId.trim(), lab.ssh('node2'), signal)
@@ -43,7 +43,7 @@ describe.skipIf(!canStartLab)('a swarm that grows, on the lab', () => {
     return listed.trim().split('\n').sort().join(', ')
   }
 
-  it('takes two machines in, one as a manager, and tries the overlay with the nodes that were there', async () => {
+  it('adds a manager and a worker, and tests the overlay network with the existing nodes', async () => {
     const id = await labDraft(program, lab, ['node4', 'node3'], 1, {}, connectionId)
     const done = await ran(program, id)
     expect([done.operation.state, failed(done.operation)]).toEqual(['converged', []])

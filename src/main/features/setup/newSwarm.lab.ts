@@ -1,4 +1,4 @@
-// A new swarm on real machines, from a checked draft to a verified swarm, compared with what docker says there.
+// Sets up a new swarm on real servers and verifies it with the Docker CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import {
@@ -25,7 +25,7 @@ describe.skipIf(!canStartLab)('a new swarm, on the lab', { tags: 'core' }, () =>
     removeFolder(folder)
   })
 
-  it('becomes a manager and two workers that docker lists as ready, with every way over the overlay open', async () => {
+  it('has a ready manager, two ready workers and a working overlay network', async () => {
     const id = await labDraft(program, lab, ['node1', 'node2', 'node3'], 1, { name: 'three' })
     const done = await ran(program, id)
     expect([done.operation.state, done.setup.state]).toEqual(['converged', 'done'])

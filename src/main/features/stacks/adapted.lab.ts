@@ -1,4 +1,5 @@
-// A Compose file for one machine on a real swarm, once it is adapted as proposed: it has its files, and stays with its data.
+// Deploys a single-host Compose file with the suggested adaptations. Its services must get their files and
+// stay on the node with their data.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -29,7 +30,7 @@ describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
     await lab.close()
   })
 
-  it('runs with its scripts and data, all on one manager as the engine’s socket asks', async () => {
+  it('runs with its scripts and data on one manager, because it mounts the Docker socket', async () => {
     const { stacks } = lab.app.handlers
     const file = (path: string, content: string) => ({ path, text: content, encoding: 'utf8' as const })
     const files = [
@@ -57,7 +58,7 @@ describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
       '{{.Node}}',
     )
     expect(new Set(nodes.trim().split('\n'))).toEqual(new Set(['node1']))
-    // The files are there now: the next plan copies nothing over what the service has written.
+    // The files now exist, so the next plan must not overwrite data that the service has written.
     const again = await stacks.plan(wish, lab.context)
     expect(again.items.filter(({ verb }) => verb !== 'leave')).toEqual([])
   })

@@ -1,9 +1,9 @@
-// The way through the whole program, on the demo's engine, which takes its time to call an update done.
+// An end-to-end test on the demo engine, which is slow to report an update as complete.
 import { expect, test, vi } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 
-test('a change of a service that goes into the file is a revision, no drift, and is taken back as one', async () => {
+test('a service change that is saved to the stack file creates a revision instead of drift, and can be undone', async () => {
   const app = await testApp()
   const { context, handlers } = app
   const { connections, stacks, actions } = handlers

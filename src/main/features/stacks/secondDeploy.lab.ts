@@ -1,5 +1,5 @@
-// A changed file, deployed over the one before: by this app and by the docker CLI, on the same swarm one after the other. Both
-// must leave the same specs and have started the same tasks again.
+// Redeploys a changed stack file with the Docker CLI and then with Swarmdeck. Both must produce the same
+// specs and restart the same tasks.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
@@ -82,7 +82,7 @@ const listedService = z.looseObject({
 })
 type Listed = z.output<typeof listedService>
 
-/** As the engine has them: `docker service inspect` would fill in what was never said. Not every base system has curl. */
+/** Reads the raw API, because `docker service inspect` fills in defaults. Not every lab host has curl. */
 function services(): Listed[] {
   const request = String.raw`GET /v1.41/services HTTP/1.0\r\nHost: engine\r\n\r\n`
   const answer = labScript('exec', 'node1', 'sh', '-c', `printf '${request}' | docker system dial-stdio`)
@@ -92,7 +92,7 @@ function services(): Listed[] {
     .toSorted((one, other) => one.Spec.Name.localeCompare(other.Spec.Name))
 }
 
-/** Ids of networks, configs and secrets are new each time; their names are not. */
+/** Replaces network, config and secret IDs with names, because the IDs change on every deploy. */
 function specs(): unknown {
   const ids = ['network', 'config', 'secret'].flatMap((kind) =>
     docker(kind, 'ls', ...(kind === 'network' ? ['--no-trunc'] : []), '--format', '{{.ID}} {{.Name}}')
@@ -119,7 +119,7 @@ const running = (service: string): string[] =>
     .map((line) => line.split(' ')[0] ?? '')
     .toSorted()
 
-/** The tasks of each service once all has come to rest. */
+/** Waits for all services to converge, and returns their task IDs. */
 async function tasks(): Promise<Map<string, string[]>> {
   let seen = new Map<string, string[]>()
   await eventually(() => {
@@ -139,7 +139,7 @@ const restarted = (was: Map<string, string[]>, is: Map<string, string[]>): strin
     .filter(([name, ids]) => was.get(name)?.some((id) => !ids.includes(id)) === true)
     .map(([name]) => name)
 
-describe.skipIf(!hasLab)('a changed file over the one before, on the lab', { timeout: 420_000 }, () => {
+describe.skipIf(!hasLab)('redeploying a changed file, on the lab', { timeout: 420_000 }, () => {
   let lab: LabApp
   const byApp = async (text: string): Promise<void> => {
     const plan = await lab.app.handlers.stacks.plan(
@@ -185,7 +185,7 @@ describe.skipIf(!hasLab)('a changed file over the one before, on the lab', { tim
     await lab.close()
   })
 
-  it('leaves what the docker CLI leaves, and starts the same tasks again', async () => {
+  it('produces the same specs and restarts the same tasks as the Docker CLI', async () => {
     const cli = await twice(byCli)
     const app = await twice(byApp)
     expect(cli.restarted).toEqual(['twice_image', 'twice_many', 'twice_policies', 'twice_settings'])

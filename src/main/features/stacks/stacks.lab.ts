@@ -1,4 +1,4 @@
-// Stacks on a real swarm: planned, deployed and removed through the application, and looked at with the docker CLI there.
+// Plans, deploys and removes stacks on a real swarm, and verifies them with the Docker CLI.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { StackPlan, StackSourceInput } from '../../../shared/model/stack.ts'
@@ -120,7 +120,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   })
   afterEach(clean)
 
-  it('deploys what the plan says, and then leaves everything as it is', { tags: 'core' }, async () => {
+  it('deploys according to the plan, and a second deploy changes nothing', { tags: 'core' }, async () => {
     const wish = usual({ port: 18080 })
     const first = await plan(wish)
     expect(first.findings.filter(({ severity }) => severity !== 'note')).toMatchObject([
@@ -162,7 +162,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     expect(await revisions()).toHaveLength(1)
   })
 
-  it('updates what differs, prunes what went, and goes back to the revision before', async () => {
+  it('updates changed services, prunes removed ones, and rolls back to the previous revision', async () => {
     const extra = `
   gone:
     image: registry.lab:5000/chatty:1.0
@@ -183,7 +183,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     expect(docker('service', 'ls', '--format', '{{.Name}}')).not.toContain('labst_gone')
     expect(JSON.stringify(inspect('web').spec)).toContain('web:2.0@sha256')
 
-    if (done.undo === null) throw new Error('no way back')
+    if (done.undo === null) throw new Error('The operation has no undo action.')
     const back = await lab.ended(done.undo)
     expect(back.state, told(back)).toBe('converged')
     expect(JSON.stringify(inspect('web').spec)).toContain('web:1.0@sha256')
@@ -194,7 +194,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     expect([third?.number, second?.number]).toEqual([(first?.number ?? 0) + 2, (first?.number ?? 0) + 1])
   })
 
-  it('goes back to the image of then, whatever its tag names by now', async () => {
+  it('restores the image of a revision even if its tag has moved', async () => {
     const tool = 'registry.lab:5000/tool:stable'
     const push = (version: string): void => {
       docker('pull', '--quiet', `registry.lab:5000/web:${version}`)
@@ -220,7 +220,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     expect(image()).toBe(then)
   })
 
-  it('tells a service that the engine rolls back, and keeps the others', async () => {
+  it('reports a service that Docker rolls back, and keeps the others', async () => {
     expect((await deploy(usual())).state).toBe('converged')
     const done = await deploy(
       usual().replace('web:1.0', 'crash:1.0').replace('test: [CMD, ls]', 'test: [CMD, ls, /]'),
@@ -231,7 +231,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     expect((await revisions())[0]).toMatchObject({ outcome: 'rolledBack' })
   })
 
-  it('sees what was changed by hand, and refuses to overwrite what changed after the plan', async () => {
+  it('detects drift, and refuses to overwrite changes made after the plan', async () => {
     expect((await deploy(usual())).state).toBe('converged')
     docker('service', 'scale', '--detach', 'labst_web=1')
     const seen = await plan(usual())
@@ -246,7 +246,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
       code: 'engine.conflict',
       message: expect.stringMatching(/labst_web.*environment\.BY/),
     })
-    // The refused plan is still good once the change is undone, though the version is another by then.
+    // The plan is valid again once the change is reverted, although the service's version has changed.
     docker('service', 'update', '--detach', '--env-rm', 'BY', 'labst_web')
     const done = await lab.ended({ kind: 'stack.deploy', stack, plan: seen.id })
     expect(done.state, told(done)).toBe('converged')
@@ -255,7 +255,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     })
   })
 
-  it('refuses what cannot be: ports, externals, another secret or config under the same name', async () => {
+  it('rejects missing external networks, and changed secrets or configs with the same name', async () => {
     expect((await deploy(usual())).state).toBe('converged')
     const config = await plan(usual(), { files: { 'motd.txt': 'goodbye' } })
     expect(config).toMatchObject({ blocked: true })
@@ -268,11 +268,11 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
       code: 'stack.blocked',
     })
 
-    // No engine gives a secret back; what was deployed from here is known all the same.
+    // Docker never returns a secret's value, but Swarmdeck recognizes the secrets that it deployed.
     const known = await plan(usual(), { files: { 'key.txt': 'another' } })
     expect(known.findings[0]).toMatchObject({ code: 'plan.dataChanged', newName: { name: 'labst_key_v2' } })
 
-    // Of one that was made elsewhere it is the engine that says so, before any service is touched.
+    // For a secret created elsewhere, Docker reports the conflict before any service is changed.
     await clean()
     deployByCli(stack, { 'stack.yml': usual(), 'key.txt': 'hush', 'motd.txt': 'hello' })
     const secret = await deploy(usual({ version: '2.0' }), { files: { 'key.txt': 'another' } })
@@ -295,7 +295,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     )
   })
 
-  it('goes on after the cable was cut in the middle of a deploy', async () => {
+  it('continues a deploy after a network outage', async () => {
     const many = Array.from(
       { length: 12 },
       (_, index) => `
@@ -325,7 +325,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     expect(docker('stack', 'services', stack, '--format', '{{.Name}}').split('\n')).toHaveLength(14)
   }, 420_000)
 
-  it('stops when asked and says what was left out', async () => {
+  it('stops on request and reports the skipped steps', async () => {
     const many = Array.from(
       { length: 30 },
       (_, index) => `
@@ -344,7 +344,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     expect((await revisions())[0]).toMatchObject({ outcome: 'stopped' })
   })
 
-  it('and the docker CLI leave alone what the other one deployed from the same file', async () => {
+  it('causes no changes when alternating with the Docker CLI on the same file', async () => {
     const text = usual({ port: 18080 })
     const files = { 'stack.yml': text, 'key.txt': 'hush', 'motd.txt': 'hello' }
     const byCli = (): string => deployByCli(stack, files)
@@ -358,7 +358,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
 
     await clean()
     await eventually(() => void byCli())
-    // Until its tasks run, the engine itself still writes to a service, whose version is another one then.
+    // Docker keeps updating a service, and its version, until its tasks are running.
     await eventually(() =>
       expect(docker('service', 'ls', '--filter', 'name=labst_web', '--format', '{{.Replicas}}')).toBe('2/2'),
     )
@@ -372,7 +372,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     expect(inspect('web').version).toEqual(theirs.version)
   })
 
-  it('removes a stack with its volumes, and leaves what it does not own', async () => {
+  it('removes a stack with its volumes', async () => {
     expect((await deploy(usual())).state).toBe('converged')
     const on = [1, 2, 3].filter((node) => dockerOn(node, 'volume', 'ls', '-q').includes('labst_data'))
     expect(on).not.toEqual([])
@@ -380,7 +380,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
       node: dockerOn(node, 'info', '--format', '{{.Swarm.NodeID}}'),
       name: 'labst_data',
     }))
-    // The live picture, where the tasks are counted, hears of them a moment later.
+    // The preview counts tasks in the live cluster state, which lags slightly.
     await eventually(async () => {
       const seen = await lab.preview({ kind: 'stack.remove', stack, volumes })
       expect(seen.typedName).toBe(stack)
@@ -394,7 +394,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     await expect(lab.run({ kind: 'stack.remove', stack })).rejects.toMatchObject({ code: 'engine.notFound' })
   })
 
-  it('removes all but what a service of others uses, and the rest once that is gone', async () => {
+  it('keeps resources that another service uses, and removes them once it is gone', async () => {
     expect((await deploy(usual())).state).toBe('converged')
     const other = ['--name', 'labother', '--network', 'labst_front', '--secret', 'labst_key']
     docker('service', 'create', '--detach', ...other, 'registry.lab:5000/chatty:1.0')
@@ -409,11 +409,11 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     }
     const rest = await lab.ended({ kind: 'stack.remove', stack, volumes: [] })
     expect(rest.state, told(rest)).toBe('converged')
-    // A node lets go of the network once the other one's task has ended.
+    // The node releases the network once the other service's task has stopped.
     await eventually(() => expect([names('secret', 'ls'), names('network', 'ls')]).toEqual([[], []]))
   })
 
-  it('leaves a service on the network host as it is, and its exported file does, too', async () => {
+  it('plans no changes for a service on the host network, from the original or the exported file', async () => {
     const text = `
 version: '3.8'
 services:
@@ -445,7 +445,7 @@ networks:
     }
   })
 
-  it('renews a registry login that changed since, and no task restarts for it', async () => {
+  it('applies changed registry credentials without restarting tasks', async () => {
     const server = 'registry.lab:5000'
     const logIn = (password: string) =>
       lab.app.handlers.registries.logIn(
@@ -461,8 +461,18 @@ networks:
       await logIn('hush-two')
       const renewing = await plan(usual())
       expect(renewing.items.filter(({ verb }) => verb === 'update')).toMatchObject([
-        { name: 'labst_web', restarts: false, fields: [], note: expect.stringContaining('login') },
-        { name: 'labst_talk', restarts: false, fields: [], note: expect.stringContaining('login') },
+        {
+          name: 'labst_web',
+          restarts: false,
+          fields: [],
+          note: expect.stringContaining('registry credentials'),
+        },
+        {
+          name: 'labst_talk',
+          restarts: false,
+          fields: [],
+          note: expect.stringContaining('registry credentials'),
+        },
       ])
       const done = await lab.ended({ kind: 'stack.deploy', stack, plan: renewing.id })
       expect(done.state, told(done)).toBe('converged')
@@ -475,7 +485,7 @@ networks:
   })
 })
 
-/** As the contract's schema would. */
+/** Applies the defaults of the contract's schema. */
 const parsed = (given: StackSourceInput) => ({
   env: {},
   profiles: [],

@@ -1,5 +1,4 @@
-// Swarmdeck's own templates on a real swarm, with images that the lab has in place of theirs: the engine takes each service as
-// it is.
+// Checks that a real swarm accepts every built-in template, with lab images in place of the real ones.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -45,7 +44,7 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
     const begun = await lab.run({ kind: 'stack.deploy', stack, plan: plan.id })
     const wanted = plan.items.filter(({ kind }) => kind === 'service').map(({ name }) => name)
     expect(wanted).not.toEqual([])
-    // Accepted is what is asked here: these images do not do what the template's own do.
+    // Only check that Docker accepts the services, because the substitute images behave differently.
     await eventually(async () => {
       const now = await lab.get(begun)
       const there = dockerOn(1, 'stack', 'services', stack, '--format', '{{.Name}}').split('\n')

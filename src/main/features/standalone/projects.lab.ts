@@ -1,4 +1,4 @@
-// Compose projects on a machine that is in no swarm, by its own Compose v2; the docker CLI there is the oracle.
+// Compose projects on a host outside any swarm, run by its Compose v2 and verified with the Docker CLI.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { told } from '../../../testing/lab/labApp.ts'
@@ -49,7 +49,7 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     program = await openLabProgram(lab, data)
     connectionId = await program.connect('node2')
   })
-  // What a test that failed left would be listed in the next one.
+  // Leftovers from a failed test would be listed in the next one.
   afterEach(() => sh('docker compose ls -aq | xargs -r -I{} docker compose -p {} down -t 1 || true'))
   afterAll(async () => {
     await program?.close()
@@ -57,14 +57,14 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     removeFolder(data)
   })
 
-  it('is run by the Compose of that machine, which is named', async () => {
+  it('uses the host’s Compose and reports its version', async () => {
     expect(await standalone().compose({ connectionId }, program.context)).toEqual({
       command: 'docker compose',
       version: expect.stringMatching(/^\d+\.\d+/),
     })
   })
 
-  it('comes up with its files, its variables, and what Compose prints; and goes down', async () => {
+  it('starts with its files and variables, logs the Compose output, and stops', async () => {
     const done = await up('shop', source(web, { 'page.txt': 'hello' }, { GREETING: "it's $HOME" }))
     expect(done.state, told(done)).toBe('converged')
     expect(told(done)).toMatch(/Container shop-web-1\s+Started/)
@@ -85,7 +85,7 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     expect(await sh('docker ps -aq')).toBe('')
   })
 
-  it('has files that containers read and run which are not root', async () => {
+  it('has files that non-root containers can read and execute', async () => {
     const script = '#!/bin/sh\ncat /conf/motd\nexec sleep 9999\n'
     const yaml = `services:\n  job:\n    image: ${image}\n    user: "1000:1000"\n    stop_grace_period: 1s\n    entrypoint: /run.sh\n    volumes: ["./run.sh:/run.sh:ro", "./conf:/conf:ro"]\n`
     const done = await up('plain', source(yaml, { 'run.sh': script, 'conf/motd': 'read as 1000\n' }))
@@ -94,7 +94,7 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     expect((await down('plain')).state).toBe('converged')
   })
 
-  it('keeps what containers wrote, and loses files that are no longer sent', async () => {
+  it('keeps files that containers wrote, and deletes files that left the project', async () => {
     await up('kept', source(web, { 'page.txt': '1', 'old/a.txt': 'x', 'data/rows': 'none' }))
     await sh(`cd ${folder}/kept; echo data > written; echo some > data/rows`)
     const again = await up('kept', source(web, { 'page.txt': '2', 'data/rows': 'none' }))
@@ -104,7 +104,7 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     expect((await down('kept')).state).toBe('converged')
   })
 
-  it('that somebody started from elsewhere is listed, taken over after a warning, and taken down', async () => {
+  it('that was started outside Swarmdeck is listed, warns before a takeover, and can be stopped', async () => {
     const yaml = `services:\n  web:\n    image: ${image}\n    stop_grace_period: 1s\n`
     await sh(`mkdir -p /srv/theirs && printf '${yaml.replaceAll('\n', '\\n')}' > /srv/theirs/compose.yaml`)
     await sh('cd /srv/theirs && docker compose up -d 2>&1')
@@ -121,7 +121,7 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     )
   })
 
-  it('that fails says so with what Compose said last, and the rest in the log', async () => {
+  it('reports the last Compose message if it fails', async () => {
     const done = await up('broken', source('services:\n  web:\n    image: registry.lab:5000/nothing:0\n'))
     expect(done.state).toBe('failed')
     expect(done.error).toMatchObject({
@@ -130,7 +130,7 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     })
   })
 
-  it('is stopped in the middle: Compose ends there too', async () => {
+  it('kills Compose on the host if the operation is stopped', async () => {
     const slow = `services:\n  slow:\n    image: ${image}\n    healthcheck: { test: "exit 1", interval: 1s, retries: 500, start_period: 500s }\n  after:\n    image: ${image}\n    depends_on: { slow: { condition: service_healthy } }\n`
     const held = await hold(source(slow))
     const begun = await program.run(connectionId, { kind: 'compose.up', project: 'slow', held })
@@ -141,7 +141,7 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     })
   })
 
-  it('is not taken down where there is none, nor started where there is no Compose', async () => {
+  it('reports a missing project and a missing Compose', async () => {
     await expect(down('nobody')).rejects.toMatchObject({ code: 'engine.notFound' })
     const places = '/usr/libexec/docker/cli-plugins/docker-compose /usr/bin/docker-compose'
     await sh(`for f in ${places}; do [ ! -e $f ] || mv $f $f.away; done`)

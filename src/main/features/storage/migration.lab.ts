@@ -33,7 +33,7 @@ function runningTask(): { readonly node: number; readonly id: string } {
   return task
 }
 
-/** What the running task sees, and where. */
+/** The running task's node, volume, file checksums and constraints. */
 function observe() {
   const { node, id } = runningTask()
   return {

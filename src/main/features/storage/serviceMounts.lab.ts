@@ -1,4 +1,4 @@
-// A volume put into a service that runs, and taken out again, checked with the docker CLI.
+// Adds a volume to a running service and removes it again, verified with the Docker CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -25,11 +25,11 @@ describe.skipIf(!hasLab)('mounts of a service, on the lab', () => {
     await lab.close()
   })
 
-  it('come and go one at a time, and the volume stays with what is in it', async () => {
+  it('can be added and removed without deleting the volume', async () => {
     const mount = { kind: 'volume.mount', service: 'app', name: 'kept', target: '/data' } as const
     const preview = await lab.preview(mount)
     expect(preview.consequences.map(({ text }) => text)).toContain(
-      'Each node has its own: a task sees what was written on its node only.',
+      'Each node has a separate volume, so a task sees only the data on its own node.',
     )
     const mounted = await lab.ended(mount)
     expect(mounted.state, told(mounted)).toBe('converged')
@@ -38,7 +38,7 @@ describe.skipIf(!hasLab)('mounts of a service, on the lab', () => {
     dockerOn(2, 'exec', container, 'sh', '-c', 'echo precious >/data/file')
 
     await expect(lab.run(mount)).rejects.toMatchObject({ code: 'input.invalid', field: 'target' })
-    if (mounted.undo === null) throw new Error('a mount can be undone')
+    if (mounted.undo === null) throw new Error('The operation has no undo action.')
     const undone = await lab.ended(mounted.undo)
     expect(undone.state, told(undone)).toBe('converged')
     expect(mounts()).toBe('')

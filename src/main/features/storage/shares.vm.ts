@@ -1,4 +1,4 @@
-// Shares tried on three nodes, against a real NFS server and a real Samba: what works, and every reason why not in words.
+// Tests shares from three nodes against real NFS and Samba servers, including each reason for a failure.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { share as shareSchema, type ShareInput, type ShareTest } from '../../../shared/model/share.ts'
 import type { LabApp } from '../../../testing/lab/labApp.ts'
@@ -19,7 +19,7 @@ import {
 const good = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
 const team = { kind: 'cifs', server: nfsServer, share: 'team', user: 'clerk' } as const
 
-describe.skipIf(!hasVm)('a share tried on every node', { timeout: 1_200_000 }, () => {
+describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
   let lab: LabApp
   beforeAll(async () => {
     await sweepVm()
@@ -43,7 +43,7 @@ describe.skipIf(!hasVm)('a share tried on every node', { timeout: 1_200_000 }, (
     const share = shareSchema.parse(given)
     const input = { connectionId: lab.connectionId, share, password, image, createFolder, nodes }
     for await (const each of lab.app.handlers.volumes.test(input, lab.context)) last = each
-    if (last === null) throw new Error('the test said nothing')
+    if (last === null) throw new Error('The share test returned no result.')
     expect(last.error).toBeNull()
     expect(last.leftBehind).toEqual([])
     return last
@@ -87,7 +87,7 @@ describe.skipIf(!hasVm)('a share tried on every node', { timeout: 1_200_000 }, (
     expect(dockerIn(1, 'volume', 'ls', '-q')).toBe('')
   })
 
-  it('offers version 3 for a listed export that version 4 knows by another path', async () => {
+  it('suggests NFS 3 for an export that has a different path in NFS 4', async () => {
     expect((await tested({ ...good, path: '/srv/nfs' })).fix).toEqual({ kind: 'use-nfs3' })
   })
 
@@ -100,12 +100,12 @@ describe.skipIf(!hasVm)('a share tried on every node', { timeout: 1_200_000 }, (
   })
 
   it('reports a host without an NFS server', async () => {
-    // A node listens to SSH there and to nothing else.
+    // This address is a node that runs sshd but no NFS server.
     const wrongServer = await tested({ ...good, server: nodeAddress(3) })
     expect(outcomes(wrongServer)).toEqual(['refused'])
   })
 
-  it('lists what the server exports, asked from a node', async () => {
+  it('lists the server’s exports from a node', async () => {
     const { connectionId } = lab
     const { exports } = await lab.app.handlers.volumes.exports(
       { connectionId, server: nfsServer },
@@ -114,14 +114,14 @@ describe.skipIf(!hasVm)('a share tried on every node', { timeout: 1_200_000 }, (
     expect(exports.map(({ path }) => path).sort()).toEqual(['/srv/nfs', '/srv/readonly'])
   })
 
-  it('mounts a CIFS share with its login', async () => {
+  it('mounts a CIFS share with credentials', async () => {
     const test = await tested(team, { password: 'open sesame' })
     expect(outcomes(test)).toEqual(['ok'])
     expect(inVm('ls', '-A', '/srv/team')).toBe('')
     expect(lab.wroteDown('open sesame')).toBe(false)
   })
 
-  it('says that a CIFS login is refused, and writes its password down nowhere', async () => {
+  it('reports rejected CIFS credentials without recording the password', async () => {
     const test = await tested(team, { password: 'wrong horse' })
     expect(outcomes(test)).toEqual(['denied'])
     expect(test.lines[0]?.plain).toContain(nfsServer)
@@ -129,11 +129,11 @@ describe.skipIf(!hasVm)('a share tried on every node', { timeout: 1_200_000 }, (
     expect(lab.wroteDown('wrong horse')).toBe(false)
   })
 
-  it('mounts a CIFS share as a guest where no user is given', async () => {
+  it('mounts a CIFS share as a guest if no user is given', async () => {
     expect(outcomes(await tested({ ...team, share: 'open', user: '' }))).toEqual(['ok'])
   })
 
-  it('names a CIFS share that is not there, and tells one that is to read only', async () => {
+  it('reports a missing CIFS share and a read-only one', async () => {
     expect(outcomes(await tested({ ...team, share: 'nobody' }, { password: 'open sesame' }))).toEqual([
       'no-such-export',
     ])

@@ -1,4 +1,4 @@
-// Volumes on the nodes of a real swarm, run through the application and checked with the docker CLI of each machine.
+// Volume actions on a real swarm, verified with the Docker CLI on each node.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ShareTest } from '../../../shared/model/share.ts'
@@ -75,7 +75,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     return seen
   }
 
-  it('groups the volumes of all nodes by name, with what differs, who uses them and how large they are', async () => {
+  it('groups volumes from all nodes by name, with their differences, users and sizes', async () => {
     dockerOn(1, 'volume', 'create', 'data')
     dockerOn(
       2,
@@ -107,7 +107,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     expect(sized?.on[0]?.sizeBytes).toBeGreaterThanOrEqual(5000)
   })
 
-  it('names a node that cannot be asked, and shows the others', async () => {
+  it('reports an unreachable node and lists the volumes of the others', async () => {
     dockerOn(1, 'volume', 'create', 'seen')
     labScript('cut', 'node3')
     try {
@@ -125,7 +125,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     await eventually(async () => expect((await read()).nodes[2]?.state).toBe('read'))
   })
 
-  it('creates on the chosen nodes, takes the same one for done, and refuses another of that name', async () => {
+  it('creates a volume on selected nodes, skips an identical one and refuses a conflicting one', async () => {
     dockerOn(2, 'volume', 'create', '--opt', 'type=tmpfs', '--opt', 'device=tmpfs', 'scratch')
     dockerOn(3, 'volume', 'create', 'scratch')
     const options = { type: 'tmpfs', device: 'tmpfs' }
@@ -146,7 +146,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     expect(dockerOn(3, 'volume', 'inspect', '-f', '{{json .Options}}', 'scratch')).toBe('null')
   })
 
-  it('removes what nobody uses, and keeps what a service or container has', async () => {
+  it('removes unused volumes, but not volumes that a service or container uses', async () => {
     service('app', 'type=volume,source=used,target=/data', '--constraint', 'node.hostname==node2')
     dockerOn(1, 'volume', 'create', 'free')
     const remove = (name: string, node: number, force = false): ActionInput => ({
@@ -162,7 +162,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     expect(volumesOn(2)).toEqual(['used'])
   })
 
-  it('migrates a volume with its data: stopped, copied, moved, the old one removed', async () => {
+  it('stops a service, migrates its data and removes the old volume', async () => {
     service(
       'app',
       'type=volume,source=old,target=/data',
@@ -207,7 +207,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     ).toBe('new 2')
   })
 
-  it('starts what it stopped where the copy fails, and leaves the old volume as it was', async () => {
+  it('keeps the service running and the old volume intact if the migration fails', async () => {
     service(
       'app',
       'type=volume,source=old,target=/data',
@@ -233,7 +233,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     expect(volumesOn(2)).toContain('old')
   })
 
-  it('tells of a share that no node can mount, with the true reason, and leaves nothing behind', async () => {
+  it('reports why no node can mount a share, and leaves nothing behind', async () => {
     // Nothing listens on port 2049 there, and this kernel has no NFS.
     const seen = await tested('127.0.0.1')
     const last = seen.at(-1)
@@ -247,7 +247,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     await expectNothing()
   })
 
-  it('removes everything when the test is stopped in the middle', async () => {
+  it('cleans up if the share test is stopped', async () => {
     const stop = new AbortController()
     const input = {
       connectionId: lab.connectionId,

@@ -98,7 +98,7 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
     expect(lines(dockerIn(2, 'volume', 'ls', '-q'))).toEqual(['team'])
   })
 
-  it('shows a mount that fails at the service and at the volume, with its cause', async () => {
+  it('reports the cause of a failed mount on both the service and the volume', async () => {
     const mount =
       'type=volume,source=gone,target=/data,volume-opt=type=nfs,volume-opt=device=:/not/there,"volume-opt=o=addr=10.77.0.1,nfsvers=4.2"'
     dockerIn(

@@ -1,4 +1,4 @@
-// A task on a worker of a real swarm: its processes, its files up and down byte for byte, and its replacement.
+// A task on a real worker: listing its processes, uploading and downloading files, and replacing it.
 import { createHash, randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Task } from '../../../shared/model/task.ts'
@@ -9,7 +9,7 @@ import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 const image = 'registry.lab:5000/web:1.0'
 const service = 'files'
 const talkerImage = 'registry.lab:5000/chatty:1.0'
-/** Programs, but no `sh`. */
+/** A service whose image has programs but no `sh`. */
 const bare = 'bare'
 const bareImage = 'registry.lab:5000/bare:1.0'
 const makeBareImage = `
@@ -33,7 +33,7 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
       image,
       'sh',
       '-c',
-      // The image has few programs of its own.
+      // Install the BusyBox applets, because the image has few programs.
       'busybox --install -s /bin; exec httpd -f -p 80 -h /www',
     )
     labScript('exec', 'node1', 'sh', '-c', makeBareImage)
@@ -53,7 +53,7 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     const { connectionId, context, app } = lab
     const tasks = await app.handlers.services.tasks({ connectionId, service }, context)
     const running = tasks.find(({ phase }) => phase === 'running')
-    if (running === undefined) throw new Error('no task runs')
+    if (running === undefined) throw new Error('No task is running.')
     return running
   }
   const asked = () => ({ connectionId: lab.connectionId, task: task.id })
@@ -67,7 +67,7 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     const { tasks } = lab.app.handlers
     const files = [{ name, bytes: bytes.length }]
     const { id } = await tasks.upload({ ...asked(), folder, files, replace }, lab.context)
-    if (id === null) throw new Error('it is there already')
+    if (id === null) throw new Error('The file already exists.')
     for (let at = 0; at < bytes.length; at += 768 * 1024) {
       const base64 = bytes.subarray(at, at + 768 * 1024).toString('base64')
       await tasks.uploadPiece({ id, base64 }, lab.context)
@@ -81,7 +81,7 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     return Buffer.concat(pieces)
   }
 
-  it('takes a file and gives it back byte for byte', async () => {
+  it('uploads and downloads a file intact', async () => {
     const bytes = randomBytes(10_000_001)
     const sum = createHash('sha256').update(bytes).digest('hex')
     const name = `it's a "file" $(id).bin`
@@ -91,9 +91,9 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     expect(await list('/tmp')).toMatchObject([{ name, kind: 'file', bytes: bytes.length }])
   })
 
-  it('replaces a file with its owner and rights, and only as a whole', async () => {
+  it('replaces a file atomically, keeping its owner and mode', async () => {
     inside('sh', '-c', 'echo before >/tmp/conf; chown 12:34 /tmp/conf; chmod 600 /tmp/conf')
-    await expect(put('/tmp', 'conf', Buffer.from('x'))).rejects.toThrow('there already')
+    await expect(put('/tmp', 'conf', Buffer.from('x'))).rejects.toThrow('The file already exists.')
     await put('/tmp', 'conf', Buffer.from('after\n'), true)
     expect(inside('stat', '-c', '%u %g %a', '/tmp/conf')).toBe('12 34 600')
     const files = [{ name: 'conf', bytes: 2_000_000 }]
@@ -106,7 +106,7 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     expect(inside('ls', '-A', '/tmp')).not.toContain('swarmdeck')
   })
 
-  it('takes a folder, and merges it into one that is there', async () => {
+  it('merges an uploaded folder into an existing one', async () => {
     inside(
       'sh',
       '-c',
@@ -137,14 +137,14 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     expect(Date.now() - from).toBeLessThan(5_000)
   })
 
-  it('reads what is in memory only, and says that nothing can be uploaded there', async () => {
+  it('downloads from a tmpfs, but refuses to upload to it', async () => {
     inside('sh', '-c', 'echo kept >/memory/note')
     expect((await get('/memory/note')).toString()).toBe('kept\n')
     await expect(put('/memory', 'x', Buffer.from('x'))).rejects.toMatchObject({ code: 'engine.invalid' })
     await expect(get('/memory/none')).rejects.toMatchObject({ code: 'engine.notFound' })
   })
 
-  it('works where there is no shell', async () => {
+  it('works without a shell', async () => {
     const { connectionId, context, app } = lab
     const there = { connectionId, task: (await present(bare)).id }
     const { files, missing } = await app.handlers.tasks.files({ ...there, path: '/' }, context)
@@ -178,13 +178,13 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     expect(done.state).toBe('converged')
     const next = await present(service)
     expect([next.id === task.id, next.slot]).toEqual([false, task.slot])
-    // The container of the one before is still there, but has ended.
+    // The previous task's container has exited, but still exists.
     expect(await list('/many')).toHaveLength(10_000)
     dockerOn(node, 'rm', task.containerId ?? '')
     await expect(list('/')).rejects.toMatchObject({ details: { containerGone: true } })
   })
 
-  it('without a shell runs a program with arguments in a terminal, and ends it with that', async () => {
+  it('runs a program with arguments in a terminal if there is no shell, and kills it on close', async () => {
     const { connectionId, context, app } = lab
     const { terminals } = app.handlers
     const { id: taskId, nodeId, containerId } = await present(bare)
@@ -213,7 +213,7 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     await eventually(() => expect(processes()).not.toContain('/busybox sh'))
   })
 
-  it('has its lines in the log of its node, also those from a time when that was cut off', async () => {
+  it('appears in its node’s log, including lines written during a network outage', async () => {
     const { connectionId, context, app } = lab
     const name = `node${node}`
     const place = ['--constraint', `node.hostname==${name}`, '--env', 'RATE=5']
@@ -231,10 +231,10 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
           tail: 'all',
           since: '15m',
         } as const
-        const asked = { ...context, signal: stop.signal }
-        for await (const item of app.handlers.logs.read({ ...query, follow }, asked)) {
+        const readContext = { ...context, signal: stop.signal }
+        for await (const item of app.handlers.logs.read({ ...query, follow }, readContext)) {
           expect(item.kind === 'note' ? item.text : '').toBe('')
-          // Swarm replaces the task of a node that was away for long.
+          // Filter by task, because Swarm replaces tasks on a node that is unreachable for long.
           if (item.kind === 'lines')
             for (const { text, taskId } of item.lines)
               if (taskId === talker.id) found.push(/^line \d+/.exec(text)?.[0] ?? text)

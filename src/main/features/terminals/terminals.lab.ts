@@ -34,14 +34,15 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
       for await (const all of app.handlers.terminals.watch(undefined, context)) list = all
     })()
     await app.handlers.cluster.statistics({ connectionId }, context)
-    // node3 is reached through node2 alone.
+    // node3 is reached only through node2.
     const { host, port, user, auth, hostKey } = sshTo(2)
     const endpoint = sshTo(3, { jump: [{ host, port, user, auth, hostKey }] })
     const nodes = await app.handlers.nodes.list({ connectionId }, context)
     const node = nodes.find(({ hostname }) => hostname === 'node3')?.id ?? ''
     await app.handlers.nodes.setLink({ connectionId, node, endpoint }, context)
     tryOn(1, 'docker', 'service', 'rm', service)
-    // Swarm replaces the tasks of a node that misses three heartbeats: usually after 15 s, which a busy machine makes of ten.
+    // Swarm replaces the tasks of a node that misses three heartbeats, 15 s by default. On a busy host, the
+    // 10 s outage below can last that long.
     tryOn(1, 'docker', 'swarm', 'update', '--dispatcher-heartbeat', '30s')
     labScript(
       'exec',
@@ -51,7 +52,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
       'create',
       '--quiet',
       '--detach',
-      // Another run's containers would be taken for this one's.
+      // Otherwise, containers from a previous run could be mistaken for this run's.
       '--stop-grace-period',
       '0s',
       '--name',
@@ -80,7 +81,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     )
   const stateOf = (id: string) => list.find((each) => each.id === id)?.state
 
-  /** Types a command whose output differs from its text, before the shell has started, and waits for that. */
+  /** Types a command, even before the shell has started, and waits for output that differs from its echo. */
   async function answers(id: string): Promise<void> {
     asked += 1
     await app.handlers.terminals.write({ id, text: `echo answer-$((${asked}*7))\r` }, context)
@@ -104,7 +105,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
       `docker top $(docker ps -q --filter name=${service}.) -o pid,args | tail -n +2`,
     ).trim()
 
-  it('take a command in a task on each of three nodes, and leave no shell behind', async () => {
+  it('run a command in a task on each of three nodes, and leave no shell behind', async () => {
     for (const task of await running()) {
       const { id, node } = await open({ kind: 'task', id: task.id })
       await answers(id)
@@ -115,7 +116,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     }
   })
 
-  it('live through a cut of ten seconds with what runs in them, in a task and on its node', async () => {
+  it('keep running through a 10 s network outage, in a task and on a node', async () => {
     const task = (await running()).find(({ name }) => name.endsWith('node2'))
     const targets: readonly TerminalTarget[] = [
       { kind: 'task', id: task?.id ?? '' },
@@ -132,7 +133,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
       await pause(10_000)
       for (const { id } of opened)
         expect(stateOf(id)).toEqual({ state: 'running', silentSince: expect.any(String) })
-      // Others use another connection meanwhile, and that one fails at once.
+      // Other requests use a separate connection, which fails immediately.
       await expect(app.handlers.nodes.machine({ connectionId, node: 'node2' }, context)).rejects.toThrow()
     } finally {
       labScript('heal', 'node2')
@@ -146,12 +147,12 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     await eventually(() => expect(processesIn(2).split('\n')).toHaveLength(1))
   })
 
-  it('are few where the SSH server forwards nothing, which is told, and leave room for all else', async () => {
+  it('are limited in number if sshd denies forwarding, so that other requests still work', async () => {
     const node = 'node2'
     await app.handlers.nodes.setLink({ connectionId, node, endpoint: sshTo(2, { port: 2222 }) }, context)
     const openTask = async (): Promise<Terminal> =>
       open({ kind: 'task', id: (await running()).find(({ name }) => name.endsWith(node))?.id ?? '' })
-    // A node that was cut off may get a new task.
+    // Retry, because Swarm may replace the task after the previous test's outage.
     await eventually(async () => answers((await openTask()).id))
     const first = list.find(({ name }) => name.endsWith(node))
     const second = await openTask()
@@ -163,7 +164,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     await app.handlers.nodes.clearLink({ connectionId, node }, context)
   })
 
-  it('give a login shell on a node', async () => {
+  it('open a login shell on a node', async () => {
     const nodes = await app.handlers.nodes.list({ connectionId }, context)
     const node = nodes.find(({ hostname }) => hostname === 'node3')
     const { id } = await open({ kind: 'node', id: node?.id ?? '' })

@@ -1,4 +1,4 @@
-// Previews on the lab: they come, answer, follow commits that a webhook tells of, and go. With GITEA_PATH, a real Gitea has the
+// The lifecycle of previews on the lab, driven by webhooks. If GITEA_PATH is set, a real Gitea hosts the
 // repository, its pull requests and forks, and sends the webhooks.
 import { createHmac } from 'node:crypto'
 import { basename } from 'node:path'
@@ -36,7 +36,7 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
   const lines = (text: string): string[] => text.split('\n').filter((line) => line !== '')
   const services = (): string[] => lines(dockerOn(1, 'service', 'ls', '--format', '{{.Name}}')).sort()
   const onNodes = (...words: string[]): string => nodes.map((node) => dockerOn(node, ...words)).join('\n')
-  /** What a command prints in each task of a service. */
+  /** Runs a command in each task of a service and returns the outputs. */
   const inTasks = (service: string, command: string): string[] =>
     nodes.flatMap((node) =>
       lines(dockerOn(node, 'ps', '-q', '--filter', `label=com.docker.swarm.service.name=${service}`)).map(
@@ -48,7 +48,7 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
     const done = await lab.ended(action, 300_000)
     expect(done.state, told(done)).toBe('converged')
   }
-  /** Its deploy has ended, and its one task answers with this page. */
+  /** Waits until the deploy has finished and the app's single task serves this page. */
   const answers = (app: string, page: string) =>
     soon(async () => {
       const [build] = await lab.app.handlers.apps.builds({ ...on(), app }, lab.context)
@@ -82,7 +82,7 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
       git('checkout', '-q', 'main')
     }
 
-    it('comes for a branch that fits, with a port and a volume of its own and no way to the database', async () => {
+    it('is created for a matching branch, with its own port and volume and no database access', async () => {
       write('live')
       const env = { THEME: 'dark', DATABASE_URL: 'postgres://db/shop' }
       await deploy({ env, volumes: [{ name: 'shop-data', path: '/data' }], before: 'touch /data/migrated' })
@@ -109,7 +109,7 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
       expect([lab.wroteDown('hush-'), lab.wroteDown(hook.secret)]).toEqual([false, false])
     })
 
-    it('follows a commit that a signed webhook tells of, and its app is looked up, too', async () => {
+    it('deploys a commit after a signed webhook, which also refreshes the parent app', async () => {
       writeOn('feature/search', 'better search')
       const before = new Date().toISOString()
       await tellOfPush()
@@ -118,13 +118,13 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
         result: expect.stringContaining(search),
       })
       await answers(search, 'better search')
-      // Without a webhook, an app that does not deploy by itself is looked up every ten minutes.
+      // Without a webhook, an app without auto-deploy is polled only every ten minutes.
       const commits = await lab.app.handlers.apps.commits(on(), lab.context)
       expect(commits.filter(({ app, readAt }) => app === 'shop' && (readAt ?? '') >= before)).toHaveLength(1)
       expect(inTasks('shop', 'cat /www/page.txt')).toEqual(['live'])
     })
 
-    it('goes with its branch, and takes its images and its volume along', async () => {
+    it('is removed with its images and volume when the branch is deleted', async () => {
       expect(onNodes('volume', 'ls')).toContain(`${search}-data`)
       expect(onNodes('images')).toContain(search)
       git('branch', '-D', 'feature/search')
@@ -133,7 +133,7 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
       expect(inTasks('shop', 'ls /data')).toEqual(['migrated'])
     })
 
-    it('is made by hand for any branch, and goes with its app', async () => {
+    it('can be created manually for any branch, and is removed with its app', async () => {
       writeOn('try', 'try')
       await succeeds({ kind: 'app.preview', app: 'shop', branch: 'try' })
       await answers('shop-preview-try', 'try')
@@ -186,7 +186,7 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
     const open = (user: string, head: string) =>
       soon(() => gitea.ask(user, 'POST', `${repository}/pulls`, { head, base: 'main', title: head }))
 
-    it('comes when one is opened in a private repository, and follows its commits', async () => {
+    it('is created for a pull request in a private repository, and follows its commits', async () => {
       await gitea.ask('ada', 'POST', '/user/repos', { name: 'blog', private: true })
       await gitea.ask('ada', 'POST', `${repository}/hooks`, {
         type: 'gitea',
@@ -207,7 +207,7 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
       expect((await webhook()).last).toMatchObject({ server: 'Gitea', state: 'accepted' })
     })
 
-    it('goes when it is closed, though its branch stays; none comes for a fork', async () => {
+    it('is removed when the pull request closes, and is not created for a fork', async () => {
       await gitea.ask('ada', 'PUT', `${repository}/collaborators/eve`, { permission: 'read' })
       await gitea.ask('eve', 'POST', `${repository}/forks`, {})
       push('eve', 'comments', 'from a fork')
@@ -221,12 +221,12 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
       expect(services()).toEqual(['blog'])
     })
 
-    it('runs one from a fork by hand, without the variables of its app and without following it', async () => {
+    it('can be created manually for a fork, without the app’s variables or auto-deploy', async () => {
       await succeeds({ kind: 'app.preview', app: 'blog', pullRequest: 2 })
       await answers('blog-pr-2', 'from a fork')
       expect(inTasks('blog-pr-2', 'echo ,$THEME')).toEqual([','])
       await expect(lab.run({ kind: 'app.settings', app: 'blog-pr-2', autoDeploy: true })).rejects.toThrow(
-        'never built',
+        'fork cannot be deployed automatically',
       )
       push('eve', 'comments', 'unread')
       await soon(async () => {

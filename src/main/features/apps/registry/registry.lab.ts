@@ -1,4 +1,4 @@
-// A swarm's own registry on the lab. Its two images are made of Debian's docker-registry and nginx.
+// The built-in registry on the lab. Its two images are built from Debian's docker-registry and nginx.
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -20,7 +20,7 @@ import { dockerOn, labApp, told, type LabApp } from '../../../../testing/lab/lab
 import { labRepository } from '../../../../testing/lab/labRepository.ts'
 import { passwordFile, relayImage, storeFolder, storeImage } from './registryFiles.ts'
 
-/** $1 the program, $2 its name in the image, $3 the image, $4 its command. */
+/** Arguments: $1 is the program, $2 its name in the image, $3 the image name and $4 the image's command. */
 const makeImage = `set -e
 root=$(mktemp -d); cd "$root"; mkdir -p bin etc tmp run var/log/nginx var/lib/nginx
 cp "$(command -v "$1")" "bin/$2"; cp /bin/busybox bin/
@@ -29,14 +29,14 @@ for applet in $(busybox --list); do [ -e "bin/$applet" ] || ln -s busybox "bin/$
 grep -E '^(root|nobody):' /etc/passwd >etc/passwd; grep -E '^(root|nogroup):' /etc/group >etc/group
 tar -c . | docker import -c "CMD $4" - "$3"; rm -r "$root"`
 
-/** In place of Docker Hub. */
+/** Builds the images locally, because the lab cannot pull from Docker Hub. */
 function giveImages(node: number): void {
   const make = (...words: string[]) => labScript('exec', `node${node}`, 'sh', '-c', makeImage, 'sh', ...words)
   make('docker-registry', 'registry', storeImage, '["/etc/distribution/config.yml"]')
   make('nginx', 'nginx', relayImage, '["nginx"]')
 }
 
-/** Other tests count on three hosts. */
+/** Other tests expect exactly three hosts. */
 function removeNode4(): void {
   const folder = join(labFolder, 'node4')
   if (!existsSync(folder)) return
@@ -56,10 +56,10 @@ const versions = (): number =>
 const imageOfShop = (): string =>
   dockerOn(1, 'service', 'inspect', '-f', '{{.Spec.TaskTemplate.ContainerSpec.Image}}', 'shop')
 
-describe.skipIf(!hasLab)('a swarm’s own registry, on the lab', { timeout: 900_000 }, () => {
+describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000 }, () => {
   let lab: LabApp
   const shop = labRepository('shop', () => lab)
-  /** Each version has 4 MiB of its own. */
+  /** Each version has 4 MiB of unique data. */
   const deploy = (page: string) => {
     const own = `RUN echo ${page} >/www/page.txt && head -c 4194304 /dev/urandom >/www/big`
     shop.commit(page, {
@@ -80,7 +80,7 @@ describe.skipIf(!hasLab)('a swarm’s own registry, on the lab', { timeout: 900_
     tryOn(1, 'docker', 'stack', 'rm', registryStack)
   })
 
-  it('starts by one action, answers only on each node itself, and only with the login', async () => {
+  it('starts with one action, and accepts only authenticated requests from the node itself', async () => {
     await deploy('copied')
     const wish = { kind: 'app.registry', node: 'node2' } as const
     const preview = JSON.stringify(await lab.preview(wish))
@@ -96,7 +96,7 @@ describe.skipIf(!hasLab)('a swarm’s own registry, on the lab', { timeout: 900_
     await expect(lab.preview(wish)).rejects.toMatchObject({ code: 'engine.conflict' })
   })
 
-  it('takes the next version from another Swarmdeck, and a node that joins runs it while none is open', async () => {
+  it('accepts a push from another Swarmdeck, and serves a new node while Swarmdeck is closed', async () => {
     await lab.close()
     lab = await labApp()
     await deploy('pushed')
@@ -104,14 +104,14 @@ describe.skipIf(!hasLab)('a swarm’s own registry, on the lab', { timeout: 900_
     await lab.close()
 
     labScript('add', 'node4')
-    // The lab's engines do without docker-proxy. This one has Docker's own settings.
+    // The lab disables docker-proxy. Use Docker's defaults on this node.
     const usual = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
       until docker info; do sleep 1; done`
     labInput(usual, 'exec', 'node4', 'timeout', '120', 'sh')
     giveImages(4)
     const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
     dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)
-    // Until it is ready it gets no task, and Swarm moves none to it later.
+    // A node gets no tasks until it is ready, and Swarm does not rebalance later.
     await soon(() => expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Status.State}}', 'node4')).toBe('ready'))
     dockerOn(1, 'service', 'scale', '-d', 'shop=4')
     await soon(() =>
@@ -121,15 +121,15 @@ describe.skipIf(!hasLab)('a swarm’s own registry, on the lab', { timeout: 900_
     lab = await labApp()
   })
 
-  it('frees the versions that the app no longer keeps, and the others can still be pulled', async () => {
+  it('deletes old versions, and the retained versions can still be pulled', async () => {
     const images: string[] = []
     const sizes: number[] = []
     for (const page of ['a', 'b', 'c', 'd', 'e', 'f', 'g']) {
-      expect(told(await deploy(page))).not.toContain('Not on')
+      expect(told(await deploy(page))).not.toContain('Could not clean up')
       images.push(imageOfShop())
       sizes.push(keptMiB())
     }
-    // Five, and one more that a rollback of the service would list again.
+    // Five versions are retained, plus one that a service rollback would bring back.
     expect(versions()).toBeLessThanOrEqual(6)
     expect((sizes.at(-1) ?? 0) - (sizes.at(-3) ?? 0)).toBeLessThan(2)
     const image = images.at(-5) ?? ''
@@ -138,7 +138,7 @@ describe.skipIf(!hasLab)('a swarm’s own registry, on the lab', { timeout: 900_
     expect(back.state, told(back)).toBe('converged')
   })
 
-  it('forgets a removed app', async () => {
+  it('deletes the images of a removed app', async () => {
     const done = await lab.ended({ kind: 'app.remove', app: 'shop' })
     expect(done.state, told(done)).toBe('converged')
     expect([versions(), keptMiB()]).toEqual([0, 0])

@@ -1,4 +1,4 @@
-// Copies of Raft state from real managers: the swarm works meanwhile, the copy is whole, and the engine always comes back.
+// Raft backups of real managers: the swarm keeps working, the archive is complete, and Docker always restarts.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
@@ -19,7 +19,7 @@ import { killAmid } from '../../../../testing/lab/killAmid.ts'
 
 const running = { state: 'running' } as const
 
-describe.skipIf(!canStartLab)('a backup, on the lab', () => {
+describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram
@@ -32,8 +32,8 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
       () => false,
     )
   /**
-   * The list of nodes calls a manager reachable before it knows its role itself, and one that comes back may have a leader elected
-   * anew.
+   * The node list shows a manager as reachable before that manager knows its own role, and its return can
+   * trigger a leader election.
    */
   const backToWork = (node: string): Promise<number> =>
     eventually(async () => {
@@ -62,8 +62,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
   const kept = (): Promise<Backup[]> => program.app.handlers.swarm.backups({}, program.context)
   const leftOn = async (node: string): Promise<string> =>
     (await lab.exec(node, 'sh', '-c', 'ls -d /var/lib/docker/swarmdeck* 2>/dev/null; :')).trim()
-  const downing = (operation: Operation): Promise<Operation> =>
-    program.until(operation, at(/^Stop the engine/))
+  const downing = (operation: Operation): Promise<Operation> => program.until(operation, at(/^Stop Docker/))
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3, managers: 3 })
@@ -91,7 +90,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     removeFolder(folder)
   })
 
-  it('of one of three managers leaves the swarm able to decide, and its services answering', async () => {
+  it('of one of three managers keeps the quorum and the services up', async () => {
     const preview = await program.preview(connection, { kind: 'swarm.backup', node: 'node2' })
     expect(preview.consequences.map(({ text }) => text)).toContainEqual(expect.stringContaining('2 of 3'))
     const operation = await program.run(connection, { kind: 'swarm.backup', node: 'node2' })
@@ -110,7 +109,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     expect(await leftOn('node2')).toBe('')
   })
 
-  it('is the machine’s own archive, whole, and known by its checksum', async () => {
+  it('is a complete archive with a matching checksum', async () => {
     const [backup] = await kept()
     expect(backup).toMatchObject({
       node: 'node2',
@@ -130,7 +129,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     ).toHaveLength(1)
   })
 
-  it('is handed out piece by piece, and deleted', async () => {
+  it('can be downloaded in chunks and deleted', async () => {
     const { swarm } = program.app.handlers
     const operation = await program.ended(connection, { kind: 'swarm.backup', node: 'node3' })
     expect(operation.state, told(operation)).toBe('converged')
@@ -147,13 +146,13 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     expect(audit.map(({ what }) => what)).toEqual(['backup.remove', 'backup.read'])
   })
 
-  it('of the very node that the connection leads to goes on when the link is back', async () => {
+  it('of the connected node continues after reconnecting', async () => {
     const ended = await program.ended(connection, { kind: 'swarm.backup', node: 'node1' })
     expect(ended.state, told(ended)).toBe('converged')
     await backToWork('node1')
   })
 
-  it('has the containers of no service running again, though nothing else would start them', async () => {
+  it('restarts standalone containers that have no restart policy', async () => {
     const plain = await docker(
       'node2',
       'run',
@@ -174,9 +173,9 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     await docker('node2', 'rm', '--force', 'plain')
   })
 
-  it('is refused of a worker, and of a manager that is not there', async () => {
+  it('is refused for a worker, and for a manager that the quorum needs', async () => {
     await docker('node1', 'node', 'demote', 'node3')
-    // Only asked about: while its demotion is on the way, a backup of it would begin.
+    // Only preview here: until the demotion takes effect, running the action would start a backup.
     await eventually(async () => {
       await expect(
         program.preview(connection, { kind: 'swarm.backup', node: 'node3' }),
@@ -186,7 +185,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
       code: 'input.invalid',
       field: 'node',
     })
-    // Two are left, and both are needed.
+    // Two managers remain, and the quorum needs both.
     await backToWork('node2')
     await expect(program.run(connection, { kind: 'swarm.backup', node: 'node2' })).rejects.toMatchObject({
       code: 'swarm.quorumAtRisk',
@@ -195,7 +194,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     await backToWork('node3')
   })
 
-  it('that the user stops starts the engine at once, and keeps nothing', async () => {
+  it('restarts Docker immediately and saves nothing if the user stops it', async () => {
     const before = await kept()
     const operation = await program.run(connection, { kind: 'swarm.backup', node: 'node2' })
     await downing(operation)
@@ -207,7 +206,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     expect(await leftOn('node2')).toBe('')
   })
 
-  it('whose link is cut has its engine started by the machine, and goes on once the link is back', async () => {
+  it('restarts Docker even if the connection is lost, and continues after reconnecting', async () => {
     const operation = await program.run(connection, { kind: 'swarm.backup', node: 'node2' })
     await downing(operation)
     await eventually(async () => expect(await engineRuns('node2')).toBe(false))
@@ -221,7 +220,7 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     await backToWork('node2')
   })
 
-  it('restarts the engine after Swarmdeck is killed, and allows another backup', async () => {
+  it('restarts Docker after Swarmdeck is killed, and allows another backup', async () => {
     await program.close()
     await killAmid(lab, folder, { kind: 'swarm.backup', node: 'node2' }, 1, () =>
       eventually(async () => expect(await engineRuns('node2')).toBe(false)),
@@ -239,16 +238,16 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     await backToWork('node2')
   })
 
-  it('whose machine loses its power in the middle says so; the others go on', async () => {
+  it('fails if the node loses power, while the other managers keep working', async () => {
     const before = await kept()
-    // So much that cannot be packed makes the copy last.
+    // Incompressible data makes the backup slow enough to interrupt.
     const ballast = '/var/lib/docker/swarm/ballast'
     await lab.exec('node3', 'sh', '-c', `head -c 250000000 /dev/urandom >${ballast}`)
     const operation = await program.run(connection, { kind: 'swarm.backup', node: 'node3' })
     await downing(operation)
     await eventually(async () => expect(await engineRuns('node3')).toBe(false))
     await lab.lab('kill', 'node3')
-    // Where it led, they elect another one first.
+    // If node3 was the leader, the others must elect a new one first.
     await eventually(async () => expect(await docker('node1', 'node', 'ls', '-q')).not.toBe(''))
     await lab.lab('start', 'node3')
     const ended = await program.until(operation, ({ state }) => state !== 'running', 180_000)
@@ -258,14 +257,14 @@ describe.skipIf(!canStartLab)('a backup, on the lab', () => {
     await backToWork('node3')
   })
 
-  it('under autolock has its node unlocked again, and says what the copy needs', async () => {
+  it('with autolock unlocks the node again and records that the backup needs the key', async () => {
     await docker('node1', 'swarm', 'update', '--autolock=true')
     const key = await docker('node1', 'swarm', 'unlock-key', '-q')
     const ended = await program.ended(connection, { kind: 'swarm.backup', node: 'node2' })
     expect(ended.state, told(ended)).toBe('converged')
     await backToWork('node2')
     expect((await kept())[0]).toMatchObject({ autolock: true })
-    // An engine would refuse this for good after some unlockings.
+    // After some unlocks, Docker would permanently refuse to create a network.
     await docker('node2', 'network', 'create', '--driver', 'overlay', 'after')
     await docker('node2', 'network', 'rm', 'after')
     expect(JSON.stringify(ended) + program.logged.join('')).not.toContain(key)
@@ -288,11 +287,11 @@ describe.skipIf(!canStartLab)('a backup of the only manager, on the lab', () => 
     removeFolder(folder)
   })
 
-  it('needs consent, which it tells, and is made with it', async () => {
+  it('requires consent', async () => {
     const connection = await program.connect('node1')
     await expect(program.run(connection, { kind: 'swarm.backup', node: 'node1' })).rejects.toMatchObject({
       code: 'swarm.quorumAtRisk',
-      hint: expect.stringContaining('consent'),
+      hint: expect.stringContaining('accept that the swarm cannot be changed'),
     })
     const preview = await program.preview(connection, { kind: 'swarm.backup', node: 'node1', consent: true })
     expect(preview.consequences[0]).toMatchObject({ tone: 'bad' })

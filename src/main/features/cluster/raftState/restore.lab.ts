@@ -1,4 +1,5 @@
-// Backups put back on a fresh machine after every manager died, with and without autolock; and what a failure leaves.
+// Restores Raft backups on a fresh server after all managers died, with and without autolock, and checks
+// that failed restores are reverted.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { Backup } from '../../../../shared/model/swarm.ts'
@@ -12,7 +13,7 @@ import {
   type LabProgram,
 } from '../../../../testing/lab/raftApp.ts'
 
-describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
+describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram
@@ -40,7 +41,6 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     if (newest === undefined) throw new Error('no backup was kept')
     return newest
   }
-  /** Out of whatever swarm it is in. */
   const leave = (node: string): Promise<string> =>
     lab.exec(node, 'sh', '-c', 'docker swarm leave --force || :')
 
@@ -79,7 +79,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     removeFolder(folder)
   })
 
-  it('says before what becomes of the machine and of the other nodes', async () => {
+  it('previews the effect on the server and on the other nodes', async () => {
     const preview = await program.preview(fresh, { kind: 'swarm.restore', backup: open.id })
     expect(preview).toMatchObject({ typedName: 'node4', destructive: true })
     const said = preview.consequences.map(({ text }) => text)
@@ -87,7 +87,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     expect(said).toContainEqual(expect.stringContaining('join'))
   })
 
-  it('brings the swarm back on a fresh machine, with its services, at another address', async () => {
+  it('restores the swarm and its services on a fresh server with a different address', async () => {
     const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: open.id })
     expect(ended.state, told(ended)).toBe('converged')
     expect(await managers('node4')).toContain('node4 Leader')
@@ -96,7 +96,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
       `${lab.address('node4')} ${swarmId}`,
     )
     const here = `${lab.address('node4')}:2377`
-    // Docker itself still prints the address of the machine that was backed up.
+    // Docker still reports the address of the node that was backed up.
     const old = `${lab.address('node2')}:2377`
     expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(old)
     for (const role of ['manager', 'worker'] as const) {
@@ -109,7 +109,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     expect(told(ended)).toContain('docker swarm leave --force, then docker swarm join --token SWMTKN-1-… ')
   })
 
-  it('lets the old workers and managers join again as it says', async () => {
+  it('gives working instructions for rejoining the old nodes', async () => {
     await lab.lab('start', 'node3')
     await leave('node3')
     const token = await docker('node4', 'swarm', 'join-token', '-q', 'manager')
@@ -125,7 +125,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     await eventually(async () => expect(await managers('node4')).toContain('node3 Reachable'))
     await eventually(async () => void (await docker('node3', 'node', 'demote', 'node4')))
     await eventually(async () => expect(await managers('node3')).toMatch(/^node4 *$/m))
-    // Its change of roles may still be written down meanwhile.
+    // Retry, because the demotion may still be in progress.
     await eventually(async () => void (await docker('node3', 'node', 'promote', 'node4')))
     const its = async (): Promise<string> =>
       docker(
@@ -139,7 +139,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     await eventually(async () => expect(await its()).toBe(`${lab.address('node4')}:2377 reachable`))
     await oldAddress('del')
     await eventually(async () => expect(await managers('node4')).toContain('node3'))
-    // By its id: the entry it had before bears its name, too.
+    // Use the ID, because the node's old entry has the same name.
     const id = await docker('node3', 'info', '--format', '{{.Swarm.NodeID}}')
     await eventually(async () => void (await docker('node4', 'node', 'demote', id)))
     await eventually(async () => expect(await managers('node4')).toContain('node4 Leader'))
@@ -147,7 +147,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     await lab.lab('kill', 'node3')
   })
 
-  it('keeps what the machine was in before, under the name it tells', async () => {
+  it('keeps the previous swarm state in the folder that it reports', async () => {
     await leave('node4')
     await docker('node4', 'swarm', 'init', '--advertise-addr', lab.address('node4'))
     const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
@@ -161,7 +161,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     const [, kept = ''] = await inRoot('node4')
     expect(kept).toMatch(/^swarm\.before-restore-\d{8}T\d{6}Z$/)
     expect(told(ended)).toContain(`/var/lib/docker/${kept}`)
-    // By hand, as the note says.
+    // Revert manually, following the instructions in the log.
     await lab.exec(
       'node4',
       'sh',
@@ -173,7 +173,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     )
   })
 
-  it('puts back what was there where the machine does not come to lead it', async () => {
+  it('reverts to the previous state if the server does not become the leader', async () => {
     const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
     const ended = await program.ended(fresh, {
       kind: 'swarm.restore',
@@ -187,10 +187,10 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     expect(await inRoot('node4')).toEqual(['swarm'])
   })
 
-  it('puts back what was there when the user stops it', async () => {
+  it('reverts to the previous state if the user stops it', async () => {
     const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
     const operation = await program.run(fresh, { kind: 'swarm.restore', backup: open.id })
-    await program.until(operation, at(/^(?:Put it in place|Wait for the engine)/))
+    await program.until(operation, at(/^(?:Stop Docker .* replace the swarm state|Wait for Docker)/))
     const stopped = await program.stop(operation)
     expect(stopped.state, told(stopped)).toBe('stopped')
     await eventually(async () =>
@@ -199,9 +199,9 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     expect(await inRoot('node4')).toEqual(['swarm'])
   })
 
-  it('goes on where the link is cut in the middle', async () => {
+  it('continues after a lost connection', async () => {
     const operation = await program.run(fresh, { kind: 'swarm.restore', backup: open.id })
-    await program.until(operation, at(/^Put it in place/))
+    await program.until(operation, at(/^Stop Docker .* replace the swarm state/))
     await lab.lab('cut', 'node4')
     await new Promise((resolve) => setTimeout(resolve, 15_000))
     await lab.lab('heal', 'node4')
@@ -210,7 +210,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     expect(await managers('node4')).toContain('node4 Leader')
   })
 
-  it('lets no manager join at the old address, and renews it through a worker', async () => {
+  it('refuses new managers until the old address is renewed through a worker', async () => {
     const details = async () => program.app.handlers.swarm.details({ connectionId: fresh }, program.context)
     const old = `${lab.address('node2')}:2377`
     const here = `${lab.address('node4')}:2377`
@@ -246,7 +246,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     await lab.lab('kill', 'node3')
   })
 
-  it('with autolock is refused without the key, at that field', async () => {
+  it('with autolock requires the key', async () => {
     await leave('node4')
     await expect(program.run(fresh, { kind: 'swarm.restore', backup: locked.id })).rejects.toMatchObject({
       code: 'input.invalid',
@@ -257,7 +257,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     })
   })
 
-  it('with autolock and another key stops before anything is changed', async () => {
+  it('with autolock and a wrong key fails before changing anything', async () => {
     const other = `SWMKEY-1-${Buffer.alloc(32, 1).toString('base64').replace('=', '')}`
     const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: locked.id, key: other })
     expect(ended.state, told(ended)).toBe('failed')
@@ -267,7 +267,7 @@ describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
     expect((await inRoot('node4')).filter((name) => name.startsWith('swarmdeck'))).toEqual([])
   })
 
-  it('with autolock and its key leads again, and is locked again', async () => {
+  it('with autolock and the right key restores the leader and keeps autolock on', async () => {
     const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: locked.id, key })
     expect(ended.state, told(ended)).toBe('converged')
     expect(await managers('node4')).toContain('node4 Leader')

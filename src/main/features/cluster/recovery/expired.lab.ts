@@ -1,5 +1,5 @@
-// Managers whose engine answers while their part in the swarm does not run: one that a restart brings back, and one whose
-// certificate has expired, which goes on alone or is restored.
+// Managers on which Docker responds but the swarm component does not run. A restart fixes one of them. The
+// other has an expired certificate, and needs a forced new cluster or a restore.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -15,13 +15,13 @@ import { unlockedKey } from '../raftState/unlockedKey.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 
 const certificates = '/var/lib/docker/swarm/certificates'
-/** A CA of one's own can sign for a time that is over. */
+/** A custom CA lets the test issue an expired certificate. */
 const makeCa = `set -e
 mkdir -p /root/ca/db && cd /root/ca
 openssl ecparam -name prime256v1 -genkey -noout | openssl pkcs8 -topk8 -nocrypt -out ca.key
 openssl req -x509 -new -key ca.key -subj /CN=swarm-ca -days 3650 -out ca.crt
 docker swarm ca --rotate --quiet --ca-cert ca.crt --ca-key ca.key`
-/** Signs a certificate for the key in `node.pem` that ended two seconds ago, and puts it in the place of the node's. */
+/** Replaces the node's certificate with one for the key in `node.pem` that expired two seconds ago. */
 const sign = `set -e
 cd /root/ca
 grep -v : node.pem | sed '/^$/d' >node.key
@@ -54,120 +54,127 @@ openssl ca -batch -notext -config ca.cnf -cert ca.crt -keyfile ca.key -in node.c
   -startdate "$(date -u -d "$start" +%Y%m%d%H%M%SZ)" -enddate "$(date -u -d '-2 seconds' +%Y%m%d%H%M%SZ)"
 cat node.crt >${certificates}/swarm-node.crt`
 
-describe.skipIf(!canStartLab)('a manager that takes no part, on the lab', { timeout: 420_000 }, () => {
-  const folder = freshFolder()
-  let lab: FreshLab
-  let program: LabProgram
-  let connection = ''
-  let key = ''
-  const run = (node: string, script: string): Promise<string> => lab.exec(node, 'sh', '-c', script)
-  const docker = async (node: string, ...words: string[]): Promise<string> =>
-    (await lab.exec(node, 'docker', ...words)).trim()
-  const states = async (): Promise<string[]> =>
-    (await program.recovery(connection)).managers.map(({ name, state }) => `${name} ${state}`)
-  const kinds = async (): Promise<string[]> =>
-    (await program.recovery(connection)).steps.map(({ kind }) => kind)
-  /** @param unlocks its key, under autolock */
-  const expire = async (unlocks?: string): Promise<void> => {
-    // An engine that runs may renew its key at any moment.
-    const found = await run('node1', `service docker stop >&2; cat ${certificates}/swarm-node.key`)
-    const open = unlocks === undefined ? found : unlockedKey(found, unlocks)
-    await run('node1', `cat >/root/ca/node.pem <<EOF\n${open}\nEOF\n${sign}\nservice docker start`)
-  }
-  const leadsAsBefore = async (): Promise<void> => {
-    expect(await docker('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}')).toContain(
-      'node1 Leader',
-    )
-    expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
-    // It renews its own a moment after it leads.
-    await eventually(
-      async () =>
-        void (await run('node1', `openssl x509 -in ${certificates}/swarm-node.crt -noout -checkend 60`)),
-    )
-    expect(await run('node1', 'ls /var/lib/docker')).not.toContain('swarmdeck')
-  }
+describe.skipIf(!canStartLab)(
+  'a manager whose swarm component is down, on the lab',
+  { timeout: 420_000 },
+  () => {
+    const folder = freshFolder()
+    let lab: FreshLab
+    let program: LabProgram
+    let connection = ''
+    let key = ''
+    const run = (node: string, script: string): Promise<string> => lab.exec(node, 'sh', '-c', script)
+    const docker = async (node: string, ...words: string[]): Promise<string> =>
+      (await lab.exec(node, 'docker', ...words)).trim()
+    const states = async (): Promise<string[]> =>
+      (await program.recovery(connection)).managers.map(({ name, state }) => `${name} ${state}`)
+    const kinds = async (): Promise<string[]> =>
+      (await program.recovery(connection)).steps.map(({ kind }) => kind)
+    /** @param unlockKey required if autolock is on */
+    const expire = async (unlocks?: string): Promise<void> => {
+      // Stop Docker first, because it may renew the key at any moment.
+      const found = await run('node1', `service docker stop >&2; cat ${certificates}/swarm-node.key`)
+      const open = unlocks === undefined ? found : unlockedKey(found, unlocks)
+      await run('node1', `cat >/root/ca/node.pem <<EOF\n${open}\nEOF\n${sign}\nservice docker start`)
+    }
+    const leadsAsBefore = async (): Promise<void> => {
+      expect(await docker('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}')).toContain(
+        'node1 Leader',
+      )
+      expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
+      // The node renews its certificate shortly after it becomes the leader.
+      await eventually(
+        async () =>
+          void (await run('node1', `openssl x509 -in ${certificates}/swarm-node.crt -noout -checkend 60`)),
+      )
+      expect(await run('node1', 'ls /var/lib/docker')).not.toContain('swarmdeck')
+    }
 
-  beforeAll(async () => {
-    lab = await freshLab({ hosts: 2, managers: 2 })
-    program = await openLabProgram(lab, folder)
-    connection = await program.connect('node1')
-    await docker(
-      'node1',
-      'service',
-      'create',
-      '--detach',
-      '--stop-grace-period=1s',
-      '--name',
-      'web',
-      'registry.lab:5000/web:1.0',
-    )
-    // The nodes are known once the picture was read whole.
-    await program.preview(connection, { kind: 'swarm.backup', node: 'node2', consent: true })
-    await eventually(async () => {
-      const links = await program.app.handlers.nodes.testLink({ connectionId: connection }, program.context)
-      expect(links.map(({ state }) => state.state)).toEqual(['ready', 'ready'])
+    beforeAll(async () => {
+      lab = await freshLab({ hosts: 2, managers: 2 })
+      program = await openLabProgram(lab, folder)
+      connection = await program.connect('node1')
+      await docker(
+        'node1',
+        'service',
+        'create',
+        '--detach',
+        '--stop-grace-period=1s',
+        '--name',
+        'web',
+        'registry.lab:5000/web:1.0',
+      )
+      // The preview waits for the full cluster state, so the nodes are known afterward.
+      await program.preview(connection, { kind: 'swarm.backup', node: 'node2', consent: true })
+      await eventually(async () => {
+        const links = await program.app.handlers.nodes.testLink({ connectionId: connection }, program.context)
+        expect(links.map(({ state }) => state.state)).toEqual(['ready', 'ready'])
+      })
     })
-  })
-  afterAll(async () => {
-    await program.close()
-    await lab.down()
-    removeFolder(folder)
-  })
+    afterAll(async () => {
+      await program.close()
+      await lab.down()
+      removeFolder(folder)
+    })
 
-  it('is brought back by a restart of its engine, over its link', async () => {
-    const file = `${certificates}/swarm-node.crt`
-    await run('node2', `service docker stop; cp -p ${file} /root/kept; echo x >${file}; service docker start`)
-    await eventually(async () => expect(await states()).toEqual(['node1 connected', 'node2 partDown']))
-    const { managers, steps } = await program.recovery(connection)
-    expect(steps[0]?.title).toMatch(/Restart.*node2/)
-    await run('node2', `cat /root/kept >${file}`)
-    const node = managers[1]?.nodeId ?? ''
-    const action = { kind: 'swarm.startEngine', node, name: 'node2', restart: true } as const
-    expect((await program.preview(connection, action)).title).toMatch(/Restart.*node2/)
-    const ended = await program.ended(connection, action)
-    expect(ended.state, told(ended)).toBe('converged')
-    await eventually(async () => expect(await kinds()).toEqual(['done']))
-    await expect(program.run(connection, action)).rejects.toMatchObject({ code: 'engine.conflict' })
-  })
+    it('recovers after Docker is restarted over SSH', async () => {
+      const file = `${certificates}/swarm-node.crt`
+      await run(
+        'node2',
+        `service docker stop; cp -p ${file} /root/kept; echo x >${file}; service docker start`,
+      )
+      await eventually(async () => expect(await states()).toEqual(['node1 connected', 'node2 partDown']))
+      const { managers, steps } = await program.recovery(connection)
+      expect(steps[0]?.title).toMatch(/Restart.*node2/)
+      await run('node2', `cat /root/kept >${file}`)
+      const node = managers[1]?.nodeId ?? ''
+      const action = { kind: 'swarm.startEngine', node, name: 'node2', restart: true } as const
+      expect((await program.preview(connection, action)).title).toMatch(/Restart.*node2/)
+      const ended = await program.ended(connection, action)
+      expect(ended.state, told(ended)).toBe('converged')
+      await eventually(async () => expect(await kinds()).toEqual(['done']))
+      await expect(program.run(connection, action)).rejects.toMatchObject({ code: 'engine.conflict' })
+    })
 
-  it('goes on alone with all it knew after its certificate has expired', async () => {
-    await run('node1', makeCa)
-    await lab.lab('kill', 'node2')
-    await expire()
-    await eventually(async () => expect(await states()).toEqual(['node1 expired', 'node2 unreachable']))
-    expect(await kinds()).toEqual(['reach', 'force', 'rejoin'])
-    const preview = await program.preview(connection, { kind: 'swarm.forceNew' })
-    expect(preview.commands).toHaveLength(4)
-    const ended = await program.ended(connection, { kind: 'swarm.forceNew' })
-    expect(ended.state, told(ended)).toBe('converged')
-    await leadsAsBefore()
-    expect(told(ended)).toContain('docker swarm leave --force')
-  })
+    it('forces a new cluster with its state intact after its certificate has expired', async () => {
+      await run('node1', makeCa)
+      await lab.lab('kill', 'node2')
+      await expire()
+      await eventually(async () => expect(await states()).toEqual(['node1 expired', 'node2 unreachable']))
+      expect(await kinds()).toEqual(['reach', 'force', 'rejoin'])
+      const preview = await program.preview(connection, { kind: 'swarm.forceNew' })
+      expect(preview.commands).toHaveLength(4)
+      const ended = await program.ended(connection, { kind: 'swarm.forceNew' })
+      expect(ended.state, told(ended)).toBe('converged')
+      await leadsAsBefore()
+      expect(told(ended)).toContain('docker swarm leave --force')
+    })
 
-  it('does so under autolock, too', async () => {
-    await docker('node1', 'swarm', 'update', '--autolock=true')
-    key = await docker('node1', 'swarm', 'unlock-key', '-q')
-    await eventually(
-      async () => void (await run('node1', `grep -q ENCRYPTED ${certificates}/swarm-node.key`)),
-    )
-    await expire(key)
-    // As a backup of that day would be.
-    const archive = await run('node1', 'tar -C /var/lib/docker -cz swarm | base64')
-    mkdirSync(join(folder, 'backups'), { recursive: true })
-    writeFileSync(join(folder, 'backups', 'old.tar.gz'), Buffer.from(archive, 'base64'))
-    const ended = await program.ended(connection, { kind: 'swarm.forceNew', key })
-    expect(ended.state, told(ended)).toBe('converged')
-    await leadsAsBefore()
-    await run('node1', `grep -q ENCRYPTED ${certificates}/swarm-node.key`)
-  })
+    it('also forces a new cluster with autolock on', async () => {
+      await docker('node1', 'swarm', 'update', '--autolock=true')
+      key = await docker('node1', 'swarm', 'unlock-key', '-q')
+      await eventually(
+        async () => void (await run('node1', `grep -q ENCRYPTED ${certificates}/swarm-node.key`)),
+      )
+      await expire(key)
+      // Save a backup with the expired certificate for the next test.
+      const archive = await run('node1', 'tar -C /var/lib/docker -cz swarm | base64')
+      mkdirSync(join(folder, 'backups'), { recursive: true })
+      writeFileSync(join(folder, 'backups', 'old.tar.gz'), Buffer.from(archive, 'base64'))
+      const ended = await program.ended(connection, { kind: 'swarm.forceNew', key })
+      expect(ended.state, told(ended)).toBe('converged')
+      await leadsAsBefore()
+      await run('node1', `grep -q ENCRYPTED ${certificates}/swarm-node.key`)
+    })
 
-  it('is restored from a backup whose certificate has expired', async () => {
-    const [backup] = await program.app.handlers.swarm.backups({}, program.context)
-    const action = { kind: 'swarm.restore', backup: backup?.id ?? '', key } as const
-    const preview = await program.preview(connection, action)
-    expect(preview.consequences.map(({ text }) => text)).toContainEqual(expect.stringContaining('expired'))
-    const ended = await program.ended(connection, action)
-    expect(ended.state, told(ended)).toBe('converged')
-    await leadsAsBefore()
-  })
-})
+    it('is restored from a backup whose certificate has expired', async () => {
+      const [backup] = await program.app.handlers.swarm.backups({}, program.context)
+      const action = { kind: 'swarm.restore', backup: backup?.id ?? '', key } as const
+      const preview = await program.preview(connection, action)
+      expect(preview.consequences.map(({ text }) => text)).toContainEqual(expect.stringContaining('expired'))
+      const ended = await program.ended(connection, action)
+      expect(ended.state, told(ended)).toBe('converged')
+      await leadsAsBefore()
+    })
+  },
+)

@@ -1,4 +1,4 @@
-// A quorum that is really lost: what is told of each manager, and a survivor that goes on alone, with and without autolock.
+// Quorum loss on real managers: the diagnosis of each manager, and forcing a new cluster with and without autolock.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { told } from '../../../../testing/lab/labApp.ts'
@@ -10,7 +10,7 @@ import {
 } from '../../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 
-describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 }, () => {
+describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 }, () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram
@@ -33,13 +33,13 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     const links = await program.app.handlers.nodes.testLink({ connectionId: connection }, program.context)
     expect(links.map(({ state }) => state.state)).toEqual(['ready', 'ready', 'ready'])
   }
-  /** Managers that were apart for a while took up to two minutes to find each other (Engine 20.10). */
+  /** After a long separation, managers took up to two minutes to reconnect (Engine 20.10). */
   const allThere = (): Promise<number> =>
     eventually(async () => {
       const now = await docker('node1', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}')
       expect(now.split('\n').filter((line) => /^Ready (?:Leader|Reachable)$/.test(line))).toHaveLength(3)
     }, 180_000)
-  /** The leader may be unable to decide a moment after another change of roles. */
+  /** Retries, because the leader may reject changes just after another role change. */
   const promoteBoth = (): Promise<number> =>
     eventually(async () => void (await docker('node1', 'node', 'promote', 'node2', 'node3')))
 
@@ -59,7 +59,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
       '3',
       'registry.lab:5000/web:1.0',
     )
-    // The nodes are known once the picture was read whole.
+    // The preview waits for the full cluster state, so the nodes are known afterward.
     await program.preview(connection, { kind: 'swarm.backup', node: 'node2' })
     await eventually(linked)
   })
@@ -69,7 +69,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     removeFolder(folder)
   })
 
-  it('is none while the managers decide: nothing to recover, and nothing may be forced', async () => {
+  it('has nothing to do, and refuses to force a new cluster, while there is a quorum', async () => {
     expect(await program.recovery(connection)).toMatchObject({ quorum: true, needed: 2, up: 3 })
     expect(await kinds()).toEqual(['done'])
     await expect(program.run(connection, { kind: 'swarm.forceNew' })).rejects.toMatchObject({
@@ -77,7 +77,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     })
   })
 
-  it('names each manager’s trouble, and what brings it back', async () => {
+  it('reports each manager’s problem and the steps to fix it', async () => {
     await lab.exec('node2', 'service', 'docker', 'stop')
     await lab.lab('kill', 'node3')
     await noLeader()
@@ -86,7 +86,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     expect(await kinds()).toEqual(['reach', 'start', 'force', 'rejoin'])
   })
 
-  it('says why an engine does not start, with the end of its log', async () => {
+  it('shows the end of Docker’s log if Docker does not start', async () => {
     const { managers } = await program.recovery(connection)
     const node = managers.find(({ name }) => name === 'node2')?.nodeId ?? ''
     await lab.exec(
@@ -104,7 +104,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     expect(await states()).toContain('node2 engineDown')
   })
 
-  it('is over once the engine that it names is started from here, over the link', async () => {
+  it('regains the quorum by starting Docker over SSH', async () => {
     const { managers } = await program.recovery(connection)
     const node = managers.find(({ name }) => name === 'node2')?.nodeId ?? ''
     const action = { kind: 'swarm.startEngine', node, name: 'node2' } as const
@@ -114,7 +114,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     )
     const ended = await program.ended(connection, action)
     expect(ended.state, told(ended)).toBe('converged')
-    // Its engine runs; the managers may have to find each other yet.
+    // Docker is running, but the managers may not have reconnected yet.
     await eventually(async () => {
       expect(await docker('node2', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('active')
     })
@@ -125,7 +125,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     await allThere()
   })
 
-  it('says after a fresh start of the program which managers there were', async () => {
+  it('remembers the managers after Swarmdeck restarts', async () => {
     await lab.lab('kill', 'node2')
     await lab.lab('kill', 'node3')
     await noLeader()
@@ -135,23 +135,23 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     expect(await states()).toEqual(['node1 connected', 'node2 unreachable', 'node3 unreachable'])
   })
 
-  it('is told of by the preview of going on alone', async () => {
+  it('lists the lost managers in the preview of a forced new cluster', async () => {
     const preview = await program.preview(connection, { kind: 'swarm.forceNew' })
     expect(preview).toMatchObject({ typedName: 'node1', destructive: true })
     expect(preview.consequences[0]?.text).toContain(`${lab.address('node2')}:2377`)
   })
 
-  it('is over when the survivor goes on alone: its nodes and services are there', async () => {
+  it('keeps nodes and services when forcing a new cluster', async () => {
     const ended = await program.ended(connection, { kind: 'swarm.forceNew' })
     expect(ended.state, told(ended)).toBe('converged')
     expect(await listed()).toContain('node1 Ready Leader')
     expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node1', 'info', '--format', '{{.Swarm.Managers}}')).toBe('1')
-    expect(told(ended)).toContain('managers again within two minutes')
+    expect(told(ended)).toContain('managers regain their role within two minutes')
     await eventually(async () => expect(await kinds()).toEqual(['rejoin']))
   })
 
-  it('lets the others come back as managers by themselves, as it says', async () => {
+  it('lets the other nodes rejoin as managers automatically', async () => {
     await lab.lab('start', 'node2')
     await lab.lab('start', 'node3')
     await eventually(async () => {
@@ -163,7 +163,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     expect(await kinds()).toEqual(['done'])
   })
 
-  it('is no quorum lost where only this manager is cut off: the others lead, and nothing is to be forced', async () => {
+  it('does not suggest a new cluster if only this manager is isolated', async () => {
     const drop = (verb: string): Promise<string> =>
       lab.exec(
         'node1',
@@ -184,7 +184,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     await allThere()
   })
 
-  it('under autolock needs the key; with it the survivor goes on alone and is locked again', async () => {
+  it('requires the key to force a new cluster with autolock, and keeps autolock on', async () => {
     await docker('node1', 'swarm', 'update', '--autolock=true')
     const key = await docker('node1', 'swarm', 'unlock-key', '-q')
     await eventually(async () => {
@@ -223,7 +223,7 @@ describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 },
     expect(JSON.stringify(ended) + program.logged.join('')).not.toContain(key)
   })
 
-  it('after a restart of a locked survivor is told as locked, and is recovered with the key as well', async () => {
+  it('reports a restarted survivor as locked, and recovers it with the key', async () => {
     await lab.lab('start', 'node2')
     await lab.lab('start', 'node3')
     const key = await docker('node1', 'swarm', 'unlock-key', '-q')

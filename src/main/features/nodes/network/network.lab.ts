@@ -1,5 +1,5 @@
-// Packets of the overlay dropped on one of three real nodes: named within minutes with direction and rule, wherever one looks, and well
-// again after the rule is gone.
+// Drops overlay packets on one of three nodes. Swarmdeck must report the direction and the firewall rule
+// within minutes, and clear the finding once the rule is removed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askHost, startTestHost } from '../../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../../../server/webHost.ts'
@@ -7,7 +7,6 @@ import { addressOfNode, hasLab, labScript, tryOn } from '../../../../testing/lab
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../../testing/lab/labApp.ts'
 
-/** Milliseconds. */
 const minutes = 5 * 60_000
 
 describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', () => {
@@ -34,7 +33,7 @@ describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', ()
     return []
   }
 
-  it('is opened from here, and the overlay then works from container to container', async () => {
+  it('can be opened from Swarmdeck, after which the overlay network works', async () => {
     labScript('exec', 'node3', 'iptables', '-I', ...rule)
     const before = await askHost(host, 'POST', '/api/swarm/network-test')
     expect(before.text).toContain('"port":"4789/udp"')
@@ -51,7 +50,7 @@ describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', ()
     labScript('exec', 'node3', 'iptables', '-F', 'INPUT')
   })
 
-  it('is found by itself, told in health, metrics and alerts, and solved again', async () => {
+  it('is detected automatically and reported in health, metrics and alerts until it is fixed', async () => {
     await eventually(
       async () => expect(await textOf('/api/swarm/network-test')).toContain('"tested":6,"broken":[]'),
       minutes,

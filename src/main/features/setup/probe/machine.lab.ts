@@ -1,4 +1,4 @@
-// Each finding about a machine, provoked for real on a lab of five, and its remedy run.
+// Triggers each server check finding on a lab of five hosts, and runs its fix.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
@@ -8,7 +8,7 @@ import { LabProbes } from '../../../../testing/lab/labProbes.ts'
 const patience = 60_000
 const never = new AbortController().signal
 
-/** A `date` whose clock is its own: ahead by what the file says, and settable. */
+/** A fake `date` that runs ahead by the seconds in /run/ahead, and can be set. */
 const otherClock = `#!/bin/sh
 ahead=$(cat /run/ahead)
 now=$(/bin/date +%s)
@@ -18,7 +18,7 @@ case $1 in
 esac
 `
 
-describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of the lab', () => {
+describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('server checks, on the lab', () => {
   let lab: FreshLab
   let on: LabProbes
   beforeAll(async () => {
@@ -30,7 +30,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
   const write = (node: string, path: string, text: string) =>
     lab.exec(node, 'sh', '-c', `cat > ${path} <<'TEXT'\n${text}TEXT\nchmod 755 ${path}`)
 
-  it('that is sound has nothing that blocks it, and what was read is true', async () => {
+  it('pass on a healthy server and report correct details', async () => {
     const { facts, findings } = await probing().look('node1')
     expect(findings.filter(({ severity }) => severity === 'blocking')).toEqual([])
     expect(facts).toMatchObject({
@@ -44,7 +44,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     expect(facts?.docker.engineId).toBe((await lab.exec('node1', 'docker', 'info', '-f', '{{.ID}}')).trim())
   })
 
-  it('whose key is another than the pinned one is not logged in to', async () => {
+  it('do not log in if the host key differs from the pinned key', async () => {
     const { facts, findings } = await probing().look('node2', 'root', 'node1')
     expect(facts).toBeNull()
     expect(findings).toMatchObject([
@@ -52,7 +52,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     ])
   })
 
-  it('whose sudo asks gets the password of the login, and is mended as root with it', async () => {
+  it('use the SSH password for sudo', async () => {
     expect(await probing().finding('node4', 'root', 'guest')).toMatchObject({
       severity: 'warning',
     })
@@ -66,7 +66,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     expect(await shell.must('id -un; cat', root)).toBe('root\nfed')
   })
 
-  it('without Docker gets it from its distribution', async () => {
+  it('install Docker from the distribution if it is missing', async () => {
     const found = await probing().finding('node4', 'docker')
     expect(found).toMatchObject({ severity: 'blocking' })
     await lab.lab('uplink', 'on')
@@ -81,7 +81,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     )
   })
 
-  it('with live-restore on gets it turned off, and nothing else of its settings changed', async () => {
+  it('turn off live-restore without changing other settings', async () => {
     const settings = (await lab.exec('node2', 'cat', '/etc/docker/daemon.json')).trim()
     const changed = settings.replace('{', '{ "live-restore": true,')
     await lab.exec('node2', 'sh', '-c', `echo '${changed}' > /etc/docker/daemon.json; pkill -HUP -x dockerd`)
@@ -97,7 +97,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     expect(after).toEqual({ ...JSON.parse(settings), 'live-restore': false })
   })
 
-  it('whose clock runs ahead has it set', async () => {
+  it('correct a clock that runs ahead', async () => {
     await write('node3', '/usr/local/bin/date', otherClock)
     await lab.exec('node3', 'sh', '-c', 'echo 95 > /run/ahead')
     const found = await probing().finding('node3', 'clock')
@@ -111,7 +111,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     await lab.exec('node3', 'rm', '/usr/local/bin/date')
   })
 
-  it('whose login may not use the engine is told how, and may after that', async () => {
+  it('give working instructions to a user without Docker access', async () => {
     const found = await probing().finding('node1', 'dockerAccess', 'guest')
     expect(found).toMatchObject({ severity: 'blocking', error: { code: 'docker.permission' } })
     expect(found.remedies[0]).toMatchObject({ runnable: false, commands: ['usermod -aG docker guest'] })
@@ -120,7 +120,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     expect(await on.finding('node1', 'dockerAccess', 'guest')).toMatchObject({ severity: 'fine' })
   })
 
-  it('whose engine is stopped is started', async () => {
+  it('start Docker if it is stopped', async () => {
     await lab.exec('node5', 'service', 'docker', 'stop')
     const found = await probing().finding('node5', 'docker')
     expect(found).toMatchObject({ severity: 'blocking' })
@@ -128,7 +128,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     expect(await on.finding('node5', 'docker')).toMatchObject({ severity: 'fine' })
   })
 
-  it('that is in a swarm already is told which, also as a worker and while its engine is down', async () => {
+  it('identify an existing swarm, even on a worker or while Docker is down', async () => {
     await lab.exec('node3', 'docker', 'swarm', 'init', '--advertise-addr', lab.address('node3'))
     const token = (await lab.exec('node3', 'docker', 'swarm', 'join-token', '-q', 'worker')).trim()
     await lab.exec('node2', 'docker', 'swarm', 'join', '--token', token, `${lab.address('node3')}:2377`)
@@ -158,7 +158,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     expect(await on.finding('node3', 'swarm')).toMatchObject({ severity: 'fine' })
   })
 
-  it('that is a copy of another gets an engine id of its own', async () => {
+  it('give a cloned server a new engine ID', async () => {
     await lab.exec('node1', 'service', 'docker', 'stop')
     const key = await lab.exec('node2', 'cat', '/etc/docker/key.json')
     await write('node1', '/etc/docker/key.json', key.endsWith('\n') ? key : `${key}\n`)
@@ -180,7 +180,7 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('a machine of th
     expect(await look()).toMatchObject({ severity: 'fine' })
   })
 
-  it('that lost its power is said not to answer', async () => {
+  it('report a powered-off server as unreachable', async () => {
     await lab.lab('kill', 'node5')
     const { facts, findings } = await probing().look('node5')
     expect(facts).toBeNull()

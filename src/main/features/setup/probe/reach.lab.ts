@@ -1,4 +1,5 @@
-// Who reaches whom among five real hosts: packet filters of each kind shut ways, the probes name the rule, its remedy opens it.
+// Connectivity among five real hosts. Each kind of firewall blocks a port, the probes name the rule, and
+// the suggested fix opens the port.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { ReachProbe, Remedy } from '../../../../shared/model/setup.ts'
@@ -9,7 +10,7 @@ const shut = (all: readonly ReachProbe[]): ReachProbe[] => all.filter(({ state }
 const ways = (all: readonly ReachProbe[]): string[] =>
   shut(all).map(({ from, to, label, state }) => `${from} ${to} ${label} ${state}`)
 
-describe.skipIf(!canStartLab || noBase('bare') !== null)('five hosts of the lab', () => {
+describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, on the lab', () => {
   let lab: FreshLab
   let on: LabProbes
   beforeAll(async () => {
@@ -29,10 +30,9 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('five hosts of the lab'
   }
   const listening = (node: string): Promise<string> =>
     lab.exec(node, 'sh', '-c', 'ss -Hlntu | grep -E ":(2377|7946|4789) " || true')
-  /** Whatever of the probes still lies about there. */
   const left = (node: string): Promise<string> => lab.exec(node, 'ls', '-A', '/tmp')
 
-  it('reach each other on every port, and keep nothing of the probes', async () => {
+  it('find every port open and leave nothing behind', async () => {
     const all = await reachAmong(machines())
     expect(all).toHaveLength(20 * 3 + 4)
     expect(ways(all)).toEqual([])
@@ -43,7 +43,7 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('five hosts of the lab'
     }
   })
 
-  it('have rules of iptables found on the side that they are on, and opened', async () => {
+  it('find and fix iptables rules on the sending or receiving host', async () => {
     const drop = ['-p', 'udp', '-s', lab.address('node3'), '--dport', '4789', '-j', 'DROP']
     await lab.exec('node5', 'iptables', '-I', 'INPUT', ...drop)
     await lab.exec('node2', 'iptables', '-A', 'INPUT', '-p', 'tcp', '--dport', '7946', '-j', 'REJECT')
@@ -82,7 +82,7 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('five hosts of the lab'
       for (const chain of ['INPUT', 'OUTPUT']) await lab.exec(node, 'iptables', '-F', chain)
   })
 
-  it('have a closed nftables opened for all its ports at once', async () => {
+  it('open all ports at once in a default-deny nftables firewall', async () => {
     const rules = `table inet guard {
   chain input {
     type filter hook input priority 0; policy drop;
@@ -104,7 +104,7 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('five hosts of the lab'
     await lab.exec('node5', 'nft', 'delete', 'table', 'inet', 'guard')
   })
 
-  it('have a port that somebody holds named with its holder', async () => {
+  it('name the process that holds a port', async () => {
     await lab.exec(
       'node4',
       'sh',
@@ -119,14 +119,14 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('five hosts of the lab'
     await lab.exec('node4', 'pkill', '-f', 'httpd -f -p 7946')
   })
 
-  it('are tried without Python as well', async () => {
+  it('work without Python', async () => {
     await lab.exec('node4', 'sh', '-c', 'chmod a-x /usr/bin/python3*')
     const all = await reachAmong(machines())
     await lab.exec('node4', 'sh', '-c', 'chmod a+x /usr/bin/python3*')
     expect(ways(all)).toEqual([])
   })
 
-  it('that are in the swarm are tried by their own engines', async () => {
+  it('use Docker’s own listeners on swarm members', async () => {
     await lab.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', lab.address('node1'))
     await lab.exec(
       'node1',
@@ -154,7 +154,7 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('five hosts of the lab'
     await lab.exec('node1', 'docker', 'swarm', 'leave', '--force')
   })
 
-  it('of which one is cut off are told so, and the others go on', async () => {
+  it('report an unreachable host as unknown and test the others', async () => {
     const ready = await Promise.all(machines())
     await lab.lab('cut', 'node3')
     const all = await on.reach(ready)

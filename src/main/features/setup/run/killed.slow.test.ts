@@ -1,4 +1,4 @@
-// A program that is killed at any write of a run, on machines that are not there, but behave.
+// Kills Swarmdeck at every write of a setup, on simulated servers.
 import { describe, expect, it } from 'vitest'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
@@ -18,11 +18,11 @@ interface Killed {
   readonly machines: FakeMachines
   readonly id: string
   readonly wasKilled: boolean
-  /** The next program on the same folder. */
+  /** Swarmdeck after a restart with the same data folder. */
   readonly next: FakeProgram
 }
 
-/** Kills a program while it does this. @param isMade the swarm is made before */
+/** Kills Swarmdeck while it runs `work`. */
 async function killedWhile(
   work: (program: FakeProgram, id: string) => Promise<Ended>,
   death: Death,
@@ -36,13 +36,13 @@ async function killedWhile(
   try {
     await work(program, id)
   } catch (error) {
-    // Where the very first write failed, nothing was begun: the user hears of it at once.
+    // If the very first write fails, nothing has started and the error goes straight to the caller.
     if (!program.isDead()) throw error
   }
   return { machines, id, wasKilled: program.isDead(), next: await start() }
 }
 
-/** At each of its writes, until it has no more of them. */
+/** Tries a crash before and after each write, until `check` reports that no write was left to crash at. */
 async function everywhere(prove: (death: Death) => Promise<boolean>): Promise<void> {
   for (let at = 1, killed = true; killed; at += 1) {
     const both = (['before', 'after'] as const).map((when) => prove({ at, when }))
@@ -50,7 +50,7 @@ async function everywhere(prove: (death: Death) => Promise<boolean>): Promise<vo
   }
 }
 
-/** No machine is in a swarm any more. @returns whether there was something to take back */
+/** Undoes the setup and checks that no server is in a swarm. @returns whether there was anything to undo */
 async function takenBack({ machines, next, id }: Killed, place: string): Promise<boolean> {
   const { state } = next.setups.get(id)
   const isBegun = state === 'stopped' || state === 'done'
@@ -60,8 +60,8 @@ async function takenBack({ machines, next, id }: Killed, place: string): Promise
   return isBegun
 }
 
-describe('a program that is killed', () => {
-  it('in the middle of a run goes on to the same swarm, wherever it was killed', async () => {
+describe('after Swarmdeck is killed at any write', () => {
+  it('a setup resumes and creates the same swarm', async () => {
     await everywhere(async (death) => {
       const place = `killed ${death.when} write ${death.at}`
       const { machines, next, id, wasKilled } = await killedWhile(ran, death)
@@ -81,7 +81,7 @@ describe('a program that is killed', () => {
     })
   }, 240_000)
 
-  it('in the middle of a run takes everything back, wherever it was killed', async () => {
+  it('a setup can be undone completely', async () => {
     await everywhere(async (death) => {
       const place = `killed ${death.when} write ${death.at}`
       const killed = await killedWhile(ran, death)
@@ -91,7 +91,7 @@ describe('a program that is killed', () => {
     })
   }, 240_000)
 
-  it('while it takes back goes on taking back', async () => {
+  it('an interrupted undo resumes', async () => {
     await everywhere(async (death) => {
       const killed = await killedWhile(undone, death, true)
       await takenBack(killed, `killed ${death.when} write ${death.at}`)
