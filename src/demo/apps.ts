@@ -1,4 +1,4 @@
-// Stands in for the world around the demo's apps: repositories, builds and sites. Nothing of it is anywhere.
+// Fakes the repositories, builds and websites of the demo's apps.
 import { createHash } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import type {
@@ -13,7 +13,7 @@ import type {
 import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
 
-/** An app without auto-deploy has commits that wait. */
+/** Apps without auto-deploy also have undeployed commits. */
 function commitsOf({ versions, autoDeploy }: App): RepositoryCommit[] {
   const minute = Math.floor(Date.now() / 60_000) * 60_000
   const before = (minutes: number): string => new Date(minute - minutes * 60_000).toISOString()
@@ -50,7 +50,7 @@ const demoBuilds = (apps: readonly App[]): AppBuild[] =>
         by,
         at,
         state: 'deployed' as const,
-        detail: `${name} runs commit ${commit}`,
+        detail: `${name} is running commit ${commit}`,
         seconds: 70 + (parseInt(commit.slice(0, 2), 16) % 60),
         node: 'node1',
         listensOn: null,
@@ -59,7 +59,7 @@ const demoBuilds = (apps: readonly App[]): AppBuild[] =>
     .toSorted((a, b) => b.at.localeCompare(a.at))
     .map((build, at, all) => ({ ...build, id: all.length - at }))
 
-/** As a build of Node.js says it. */
+/** Typical output of a Node.js build. */
 const buildLines = [
   '[build 1/6] FROM node:24-slim',
   'CACHED',
@@ -71,7 +71,7 @@ const buildLines = [
   '[stage-1 3/3] COPY --from=build /app/dist /app',
 ]
 
-/** Stands for a build and for bringing the image to the nodes: there are no machines. @returns the image */
+/** Simulates building an image and distributing it to the nodes. @returns the image reference */
 async function* pretendBuild(
   app: string,
   commit: string,
@@ -89,23 +89,23 @@ function demoLog({ app, commit, seconds }: AppBuild): BuildLine[] {
   const lines = [
     ...buildLines,
     `Build ${app} on node1: Built commit ${commit}`,
-    'Bring the image to 5 nodes: 5 of 5 nodes have it',
-    `Update ${app}: ${app} runs commit ${commit}`,
+    'Copy the image to 5 nodes: 5 of 5 nodes have it',
+    `Update ${app}: ${app} is running commit ${commit}`,
   ]
   return lines.map((text, at) => ({ at: Math.round((seconds * 10 * at) / lines.length) / 10, text }))
 }
 
 const day = 24 * 60 * 60_000
-/** Its domains lead nowhere. */
+/** The demo's domains do not exist, so the site check is faked. */
 function demoAnswer(): SiteAnswer {
   const inDays = (days: number): string => new Date(Date.now() + (days + 0.5) * day).toISOString()
   const certificate = { issuer: 'Let’s Encrypt', staging: false, validTo: inDays(61), renewsAt: inDays(31) }
-  return { status: 'ok', text: 'Answers with 200', hint: '', record: null, certificate }
+  return { status: 'ok', text: 'Responds with 200', hint: '', record: null, certificate }
 }
 
 type Asked = 'commits' | 'lookUp' | 'offers' | 'builds' | 'buildLog' | 'ask' | 'dns'
 
-/** @param list its apps @param addresses of its nodes: its domains lead there */
+/** @param addresses returns the node addresses that the demo's domains resolve to */
 export function demoApps(
   list: Handlers['apps']['list'],
   addresses: (connectionId: string) => string[],
@@ -126,7 +126,7 @@ export function demoApps(
     buildLog: async ({ connectionId, build }, context) => {
       const found = demoBuilds(await list({ connectionId }, context)).find(({ id }) => id === build)
       if (found === undefined)
-        throw new AppError('engine.notFound', 'The log of this build is no longer kept.')
+        throw new AppError('engine.notFound', 'The log of this build is no longer available.')
       return demoLog(found)
     },
     ask: async () => demoAnswer(),
@@ -136,7 +136,7 @@ export function demoApps(
 
 export const keepRepository = (): Promise<never> =>
   Promise.reject(
-    new AppError('input.invalid', 'The demo swarm changes no repository.', { field: 'saveDockerfile' }),
+    new AppError('input.invalid', 'Repositories cannot be changed in the demo.', { field: 'saveDockerfile' }),
   )
 
 interface VersionToBuild {
@@ -144,7 +144,7 @@ interface VersionToBuild {
   readonly builder: { readonly node: { readonly hostname: string } }
 }
 
-/** In the place of a builder: the steps that seem to make the image of a commit, and what came of them. */
+/** A fake builder that returns simulated build steps and their result. */
 export async function buildDemoVersion({ action: { app, commit }, builder }: VersionToBuild) {
   let image = ''
   const short = commit.slice(0, 12)

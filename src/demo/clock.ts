@@ -1,4 +1,4 @@
-// The time of the simulated swarm: alarms in order of their due time, run when somebody says what time it is.
+// The simulation's clock. Scheduled callbacks run in order when `advance` is called.
 
 export interface Alarm {
   readonly due: number
@@ -12,7 +12,7 @@ export class Clock {
   #now: number
   #order = 0
 
-  /** `speed` 2 lets everything take half its time. `now` in milliseconds since 1970. */
+  /** @param now epoch milliseconds @param speed 2 runs the simulation twice as fast */
   constructor(now: number, speed = 1) {
     this.#now = now
     this.#speed = speed
@@ -22,7 +22,7 @@ export class Clock {
     return this.#now
   }
 
-  /** RFC 3339 with nine digits, as the engine writes it. The last six only have to differ. */
+  /** RFC 3339 with nanoseconds, in Docker's format. The last six digits only make timestamps unique. */
   stamp(at: number = this.#now): string {
     this.#order += 1
     const nanos = String((this.#order * 7919) % 1_000_000).padStart(6, '0')
@@ -41,7 +41,7 @@ export class Clock {
     if (alarm) alarm.run = null
   }
 
-  /** It is `now`: everything due until then runs, each at its own time. Time never goes back. */
+  /** Runs every alarm that is due by `now`, each at its own time. The clock never moves backward. */
   advance(now: number): void {
     for (let first = this.#heap[0]; first && first.due <= now; first = this.#heap[0]) {
       pop(this.#heap)

@@ -28,12 +28,12 @@ function ask(path: string, method = 'GET', body?: unknown): Promise<{ status: nu
 const json = async (path: string): Promise<unknown> => JSON.parse((await ask(path)).bytes.toString())
 
 describe('the demo engine', () => {
-  it('keeps its socket where only this account can go', () => {
+  it('creates its socket in a private folder', () => {
     if (process.platform === 'win32') return
     expect(statSync(dirname(engine.socketPath)).mode & 0o777).toBe(0o700)
   })
 
-  it('says that it is a demo', async () => {
+  it('identifies itself as a demo', async () => {
     const info = await json('/v1.41/info')
     expect(info).toMatchObject({
       Name: 'demo-node1',
@@ -42,7 +42,7 @@ describe('the demo engine', () => {
     })
   })
 
-  it('takes files for a volume through a container that never starts', async () => {
+  it('accepts an archive upload to a container that was never started', async () => {
     const made = z
       .object({ Id: z.string() })
       .parse(JSON.parse((await ask('/containers/create', 'POST', {})).bytes.toString()))
@@ -54,7 +54,7 @@ describe('the demo engine', () => {
     expect((await ask(`/containers/${made.Id}`, 'DELETE')).status).toBe(404)
   })
 
-  it('answers with and without a version, and refuses one it does not speak', async () => {
+  it('accepts paths with and without an API version and rejects unsupported versions', async () => {
     expect((await ask('/_ping')).bytes.toString()).toBe('OK')
     expect((await ask('/v1.51/_ping')).status).toBe(200)
     const tooNew = await ask('/v1.99/info')
@@ -67,7 +67,7 @@ describe('the demo engine', () => {
     ['/services/nope', 404, 'service nope not found'],
     ['/services/shop_web/logs', 400, 'Bad parameters: you must choose at least one stream'],
     ['/services?filters=%7Bbad', 400, 'invalid filter: {bad'],
-  ])('refuses %s in the form of the engine', async (path, status, message) => {
+  ])('rejects %s with a Docker-style error', async (path, status, message) => {
     const answer = await ask(path)
     expect(answer.status).toBe(status)
     expect(JSON.parse(answer.bytes.toString())).toEqual({ message })
@@ -89,7 +89,7 @@ describe('the demo engine', () => {
     expect(answer.bytes.toString().replaceAll('\\"', '"')).toContain(message)
   })
 
-  it('logs in to the registry of its images only', async () => {
+  it('accepts logins only for the demo registry', async () => {
     const logIn = async (serveraddress: string, password: string) => {
       const { status, bytes } = await ask('/auth', 'POST', { username: 'ana', password, serveraddress })
       return `${status} ${bytes.toString()}`
@@ -107,13 +107,13 @@ describe('the demo engine', () => {
     expect(tasks).toMatchObject([{ DesiredState: 'running', Status: { State: 'running' } }])
   })
 
-  it('takes every state of a task in that filter, as the engine does, and refuses others', async () => {
+  it('accepts any task state in the desired-state filter and rejects other values', async () => {
     const status = async (state: string): Promise<number> =>
       (await ask(`/tasks?filters=${encodeURIComponent(JSON.stringify({ 'desired-state': [state] }))}`)).status
     expect([await status('ready'), await status('shutdown'), await status('asleep')]).toEqual([200, 200, 400])
   })
 
-  it('replays what happened before it was started, at its own times', async () => {
+  it('replays past events with their original times', async () => {
     const until = (Date.now() / 1000).toFixed(3)
     const filters = encodeURIComponent(JSON.stringify({ scope: ['swarm'] }))
     const { bytes } = await ask(`/events?since=1&until=${until}&filters=${filters}`)
@@ -144,7 +144,7 @@ describe('the demo engine', () => {
     expect(bytes.subarray(8, 8 + length).toString()).toMatch(/^\d{4}-\d\d-\d\dT[\d:.]+Z .*LOG: .*\n$/)
   })
 
-  it('takes its folder away when it closes', async () => {
+  it('removes its folder when it closes', async () => {
     const other = await startDemoEngine({ nodes: 1, services: 0 })
     await other.close()
     expect(existsSync(dirname(other.socketPath))).toBe(process.platform === 'win32')
@@ -155,7 +155,7 @@ describe('the demo engine', () => {
     { nodes: 1.5, services: 1 },
     { nodes: 5, services: 10_001 },
     { nodes: 5, services: 1, speed: 0 },
-  ])('refuses a size of %j', async (size) => {
+  ])('rejects the options %j', async (size) => {
     await expect(startDemoEngine(size)).rejects.toThrow(RangeError)
   })
 })

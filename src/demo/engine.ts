@@ -1,4 +1,4 @@
-// Starts the demo swarm: a simulated Docker Engine on a private socket, so that the app connects to it like to any other.
+// Starts a simulated Docker Engine on a private socket. The app connects to it like any other engine.
 import { randomBytes } from 'node:crypto'
 import { chmod, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -10,15 +10,15 @@ import { startSimulation } from './simulation.ts'
 export interface DemoEngineOptions {
   readonly nodes: number
   readonly services: number
-  /** The name of each node by its number from 1 on; default `demo-node1` …. */
+  /** Nodes are numbered from 1. Default: `demo-node1` and so on. */
   readonly hostname?: (number: number) => string
-  /** Default: a fresh folder that only this account can enter; on Windows a named pipe with an unguessable name. */
+  /** Default: a socket in a new private folder, or a named pipe with a random name on Windows. */
   readonly socketPath?: string
   /** The same seed gives the same swarm. */
   readonly seed?: number
-  /** 2: everything takes half its time. */
+  /** 2 runs the simulation twice as fast. */
   readonly speed?: number
-  /** Whether tasks also fail by themselves; default true. */
+  /** Whether tasks fail at random. Default: true. */
   readonly life?: boolean
 }
 
@@ -27,18 +27,18 @@ export interface DemoEngine {
   close(): Promise<void>
 }
 
-/** How often the simulation moves on while nobody asks. */
+/** How often the simulation advances between requests. */
 const tickMs = 50
 
 /**
- * Speaks the Engine API (1.24 to 1.51) for what a swarm manager is asked. Never keeps the process alive by its timer.
- * @throws where the numbers are out of range or the socket cannot be made.
+ * Serves the swarm manager endpoints of Engine API 1.24 to 1.51. Its timer does not keep the process alive.
+ * @throws if an option is out of range or the socket cannot be created
  */
 export async function startDemoEngine(options: DemoEngineOptions): Promise<DemoEngine> {
   inRange('nodes', options.nodes, 1, 3000)
   inRange('services', options.services, 0, 10_000)
   const speed = options.speed ?? 1
-  if (!(speed > 0 && speed <= 1000)) throw new RangeError('speed is above 0 and at most 1000')
+  if (!(speed > 0 && speed <= 1000)) throw new RangeError('speed must be greater than 0 and at most 1000')
   const simulation = startSimulation({ ...options, now: Date.now() })
   const place = await socketPlace(options.socketPath)
   const server = engineServer(simulation, Date.now)
@@ -81,5 +81,5 @@ async function socketPlace(given: string | undefined): Promise<{ path: string; r
 
 function inRange(name: string, value: number, low: number, high: number): void {
   if (!Number.isInteger(value) || value < low || value > high)
-    throw new RangeError(`${name} is a whole number from ${low} to ${high}`)
+    throw new RangeError(`${name} must be a whole number from ${low} to ${high}`)
 }

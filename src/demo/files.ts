@@ -1,4 +1,4 @@
-// The files in the simulated containers: a small tree for each, which its terminal and the engine's archives share.
+// A small file system for each simulated container, shared by its terminal and the archive endpoints.
 import type { DemoTask } from './objects.ts'
 
 export interface DemoFile {
@@ -6,16 +6,16 @@ export interface DemoFile {
   readonly mode: number
   readonly uid: number
   readonly gid: number
-  /** Milliseconds since 1970. */
+  /** Epoch milliseconds. */
   readonly modifiedMs: number
   readonly content: Buffer
-  /** Where a link leads. */
+  /** The target of a symbolic link. */
   readonly target: string
 }
 
 const trees = new WeakMap<DemoTask, DemoFiles>()
 
-/** @param name of its service, as in `shop_web` */
+/** @param name the service name, such as `shop_web` */
 export function filesOf(task: DemoTask, name: string): DemoFiles {
   const known = trees.get(task)
   if (known !== undefined) return known
@@ -88,7 +88,7 @@ export class DemoFiles {
     text('/usr/lib/libc.musl-x86_64.so.1', '\x7fELF\x02\x01\x01 simulated', { mode: 0o755 })
   }
 
-  /** As it is, links too; undefined where there is nothing. */
+  /** Does not follow symbolic links. */
   get(path: string): DemoFile | undefined {
     return this.#all.get(path)
   }
@@ -97,7 +97,7 @@ export class DemoFiles {
     this.#all.set(path, file)
   }
 
-  /** Where a path leads, links followed. */
+  /** Normalizes the path and follows symbolic links. */
   resolve(path: string, links = 0): string {
     let at = '/'
     for (const part of path.split('/')) {
@@ -115,7 +115,7 @@ export class DemoFiles {
     return at
   }
 
-  /** Names in a folder; null where it is none. */
+  /** The names in a folder, or null if the path is not a folder. */
   list(path: string): readonly string[] | null {
     if (this.#all.get(path)?.kind !== 'folder') return null
     return this.below(path)
@@ -124,7 +124,7 @@ export class DemoFiles {
       .toSorted()
   }
 
-  /** All paths in a folder, those of folders in it too. */
+  /** Lists all paths in a folder, recursively. */
   below(path: string): readonly string[] {
     const start = path === '/' ? '/' : `${path}/`
     return [...this.#all.keys()].filter((each) => each !== path && each.startsWith(start)).toSorted()

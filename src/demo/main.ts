@@ -1,4 +1,4 @@
-// Runs the demo engine by itself: node src/demo/main.ts [--nodes 5] [--services 12] [--socket PATH] [--seed N] [--speed N] [--calm]
+// Runs the demo engine standalone: node src/demo/main.ts [--nodes 5] [--services 12] [--socket PATH] [--seed N] [--speed N] [--calm]
 import { parseArgs } from 'node:util'
 import { startDemoEngine } from './engine.ts'
 

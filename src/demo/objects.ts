@@ -1,4 +1,4 @@
-// The Engine API's swarm objects as far as the simulation reads them. Fields it does not know pass through untouched.
+// Schemas for the fields of swarm objects that the simulation reads. Other fields pass through unchanged.
 import { z } from 'zod'
 import type { Alarm } from './clock.ts'
 import type { TlsInfo } from './seed/authorities.ts'
@@ -93,7 +93,7 @@ export const nodeSpec = z.looseObject({
 })
 export type NodeSpec = z.infer<typeof nodeSpec>
 
-/** In the order a task goes through them; everything after `running` has ended. */
+/** In lifecycle order. Every state after `running` is terminal. */
 export const taskStates = [
   'new',
   'allocated',
@@ -113,7 +113,6 @@ export const taskStates = [
 ] as const
 export type TaskState = (typeof taskStates)[number]
 const ranks = new Map<TaskState, number>(taskStates.map((state, rank) => [state, rank]))
-/** Whether a state, present or desired, lies past `running`. */
 export const isPastRunning = (state: TaskState): boolean => (ranks.get(state) ?? 0) > 8
 
 export interface DemoNode {
@@ -168,11 +167,11 @@ export interface DemoTask {
   updatedAt: string
   readonly serviceId: string
   readonly slot: number | null
-  /** Which replica this is an attempt at: the slot, or the node for global services. */
+  /** Identifies the replica: the slot number, or the node ID for global services. */
   readonly slotKey: string
   nodeId: string | null
   readonly spec: TaskTemplate
-  /** Its ports, as they were asked for when it was made. */
+  /** The service's ports at the time the task was created. */
   readonly endpoint: ServiceSpec['EndpointSpec']
   readonly jobIteration: number | null
   desired: TaskState
@@ -182,7 +181,7 @@ export interface DemoTask {
   exitCode: number
   containerId: string | null
   pid: number
-  /** When the present state began. */
+  /** When the task entered its current state. */
   since: string
   startedMs: number | null
   endedMs: number | null

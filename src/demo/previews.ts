@@ -1,4 +1,4 @@
-// Stands in for the repositories of the demo's apps, as far as previews ask them: branches, pull requests and files.
+// Fake branches, pull requests and files for the demo's preview environments.
 import { createHash } from 'node:crypto'
 import { AppError } from '../shared/errors.ts'
 import type { PullRequest } from '../shared/model/appPreview.ts'
@@ -36,7 +36,7 @@ export const demoRepositories = {
   },
 }
 
-/** The newest one of a branch or pull request, with its files. */
+/** The latest commit of a branch or pull request, with its files. */
 export const demoCommit = (ref: string) => ({
   commit: commitOf(ref),
   subject: subjects.get(ref) ?? pullRequests.find((each) => each.ref === ref)?.title ?? '',

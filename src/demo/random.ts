@@ -1,19 +1,19 @@
-// Chance with a seed, so that the same demo swarm comes up twice, and the ids and digests that the engine would make.
+// Seeded random numbers, IDs and digests, which make the demo swarm reproducible.
 import { createHash } from 'node:crypto'
 
 export interface Random {
   /** 0 ≤ x < 1. */
   next(): number
-  /** A whole number, both ends included. */
+  /** An integer in the inclusive range. */
   between(low: number, high: number): number
   pick<T>(from: readonly T[]): T | undefined
-  /** 25 characters of base 36, as swarmkit's object ids. */
+  /** 25 base-36 characters, like a swarmkit object ID. */
   id(): string
   /** Lower-case hexadecimal digits. */
   hex(length: number): string
 }
 
-/** Mulberry32: small, quick, good enough for make-believe. */
+/** Mulberry32, which is small, fast and good enough for a simulation. */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0
   const next = (): number => {
@@ -42,7 +42,7 @@ export function digestOf(text: string): string {
   return `sha256:${createHash('sha256').update(text).digest('hex')}`
 }
 
-/** A small stable hash for values that must not change between two readings, such as one line of a log. */
+/** A stable hash for generated values that must be the same on every read, such as log lines. */
 export function hash32(text: string, salt: number): number {
   let value = 2166136261 ^ salt
   for (let at = 0; at < text.length; at++) value = Math.imul(value ^ text.charCodeAt(at), 16777619)

@@ -1,4 +1,4 @@
-// What the simulated engine says no with: an HTTP status and the engine's own words.
+// An error response from the simulated engine, with an HTTP status and Docker's message.
 
 export class Refusal extends Error {
   readonly status: number
@@ -10,7 +10,7 @@ export class Refusal extends Error {
   }
 }
 
-/** A refusal that swarmkit gave; the engine passes its text on with this prefix. */
+/** A swarmkit error, with the gRPC prefix that Docker passes through. */
 export function rpcRefusal(
   status: number,
   code:

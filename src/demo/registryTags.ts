@@ -1,4 +1,4 @@
-// What the registries of the demo's images would answer: nothing outside is asked for a simulated swarm.
+// Fake registry data, so that the demo never contacts a real registry.
 import { AppError } from '../shared/errors.ts'
 import { digestOf } from './random.ts'
 
@@ -16,7 +16,7 @@ const newer: Readonly<Record<string, readonly string[]>> = {
   'shop/checkout': ['3.1.4', '3.2.0'],
 }
 
-/** Private registries of the demo want a login for some of their images. */
+/** Returns null for private images, which require credentials. */
 export const demoTags = (path: string): readonly string[] | null =>
   path.startsWith('ops/') ? null : (newer[path] ?? [])
 
@@ -27,13 +27,12 @@ interface Repository {
   readonly path: string
 }
 
-/** In the place of the registries outside. */
 export const demoRegistry = {
   tags: async ({ registry, path }: Repository): Promise<string[]> => {
     const tags = demoTags(path)
     if (tags !== null) return [...tags]
-    throw new AppError('registry.refused', `${registry} wants a login.`, {
-      hint: 'Save one in Settings ▸ Registries.',
+    throw new AppError('registry.refused', `${registry} requires credentials.`, {
+      hint: 'Save them in Settings ▸ Registries.',
     })
   },
   digest: async ({ registry, path }: Repository, tag: string) => {

@@ -1,11 +1,11 @@
-// A small simulated shell, so that terminals can be tried without machines. It knows a dozen commands and changes nothing.
+// A small read-only shell for trying terminals in the demo. It supports a few basic commands.
 import { shellWords } from '../shared/text/shellWords.ts'
 import { filesOf, type DemoFiles } from './files.ts'
 import type { DemoTask } from './objects.ts'
 
 export interface ShellOptions {
   readonly task: DemoTask
-  /** As in `shop_web.1`. */
+  /** The task name, such as `shop_web.1`. */
   readonly name: string
   readonly serviceName: string
   readonly user: string
@@ -47,12 +47,11 @@ export class DemoShell {
     this.#ask()
   }
 
-  /** The program in the foreground; null while it waits for a command. */
+  /** The foreground program, or null at the prompt. */
   get program(): string | null {
     return this.#sleeping === null ? null : 'sleep'
   }
 
-  /** Takes what is typed. */
   type(text: string): void {
     for (const key of text) if (!this.#ended) this.#key(key)
   }
@@ -94,7 +93,7 @@ export class DemoShell {
     }
   }
 
-  /** Of the keys that send more than one character, only up and down do something. */
+  /** Up and down are the only supported escape sequences. */
   #sequence(key: string): void {
     this.#escape += key
     if (this.#escape.length < 3 || !/[A-Za-z~]/.test(key)) return
@@ -134,7 +133,7 @@ export class DemoShell {
     this.#ask()
   }
 
-  /** @param parts commands, with the separators between them */
+  /** The first argument alternates between commands and separators. */
   #runScript([line = '', separator, ...rest]: readonly string[], lastCode: number): void {
     const split = shellWords(line)
     const [command = '', ...words] = 'words' in split ? split.words : [line.trim()]

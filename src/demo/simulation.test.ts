@@ -30,7 +30,7 @@ const withImage = (image: string) => (spec: ServiceSpec) => {
 }
 
 describe('the simulated swarm', () => {
-  it('comes up with everything running but the replica that no node can take', () => {
+  it('starts with all tasks running except one unschedulable replica', () => {
     const { cluster } = calm()
     const pending = [...cluster.tasks.values()].filter((task) => task.state === 'pending')
     expect(pending.map((task) => task.err)).toEqual([
@@ -39,7 +39,7 @@ describe('the simulated swarm', () => {
     expect([...cluster.nodes.values()].filter((node) => node.ManagerStatus?.Leader)).toHaveLength(1)
   })
 
-  it('starts what a scaling asks for within seconds, and leaves the others alone', () => {
+  it('scales up within seconds without restarting existing tasks', () => {
     const simulation = calm()
     const service = findService(simulation.cluster, 'shop_cache')
     const before = [...simulation.cluster.tasksOf(service.ID)]
@@ -52,7 +52,7 @@ describe('the simulated swarm', () => {
     expect(service.UpdateStatus).toBeUndefined()
   })
 
-  it('replaces no task for another placement that its node meets, but for other ports', () => {
+  it('replaces tasks for a port change, but not for a placement change that their nodes satisfy', () => {
     const simulation = calm()
     const service = findService(simulation.cluster, 'shop_search')
     const before = [...simulation.cluster.tasksOf(service.ID)].filter(({ state }) => state === 'running')
@@ -70,7 +70,7 @@ describe('the simulated swarm', () => {
     expect(running(simulation, service)).toBe(3)
   })
 
-  it('rolls an update out and says so, and a rollback too', () => {
+  it('reports the status of an update and a rollback', () => {
     const simulation = calm()
     const service = findService(simulation.cluster, 'shop_web')
     const image = service.Spec.TaskTemplate.ContainerSpec?.Image
@@ -86,7 +86,7 @@ describe('the simulated swarm', () => {
     expect(running(simulation, service)).toBe(6)
   })
 
-  it('pauses or rolls back an update whose image does not start, as the policy says', () => {
+  it('pauses or rolls back a failing update according to its policy', () => {
     const simulation = calm()
     const paused = findService(simulation.cluster, 'shop_cache')
     const undone = findService(simulation.cluster, 'shop_checkout')
@@ -101,7 +101,7 @@ describe('the simulated swarm', () => {
     expect(running(simulation, undone)).toBe(3)
   })
 
-  it('rejects an image that is missing, again after the restart delay', () => {
+  it('rejects tasks with a missing image and retries after the restart delay', () => {
     const simulation = calm()
     const service = createService(
       simulation.cluster,
@@ -115,7 +115,7 @@ describe('the simulated swarm', () => {
     expect(rejected[0]?.err).toBe('No such image: nginx:missing')
   })
 
-  it('refuses a change that was read at an older version', () => {
+  it('rejects an update based on a stale version', () => {
     const { cluster, orchestrator } = calm()
     const service = findService(cluster, 'shop_api')
     expect(() =>
@@ -123,7 +123,7 @@ describe('the simulated swarm', () => {
     ).toThrow('rpc error: code = Unknown desc = update out of sequence')
   })
 
-  it('moves the tasks of a drained node and names drained nodes in what it cannot place', () => {
+  it('moves tasks off a drained node and mentions it in scheduling errors', () => {
     const simulation = calm()
     const { cluster, orchestrator } = simulation
     const node = findNode(cluster, 'demo-node4')
@@ -139,7 +139,7 @@ describe('the simulated swarm', () => {
     )
   })
 
-  it('lets jobs go on where a node is drained, and starts nothing again that is not to be restarted', () => {
+  it('lets jobs finish on a drained node and honors the restart condition none', () => {
     const simulation = calm(2)
     const { cluster, orchestrator } = simulation
     const node = findNode(cluster, 'demo-node2')
@@ -188,7 +188,7 @@ describe('the simulated swarm', () => {
     },
   )
 
-  it('forgets a removed service and all its tasks', () => {
+  it('removes a service together with its tasks', () => {
     const simulation = calm()
     const service = findService(simulation.cluster, 'shop_web')
     removeService(simulation.cluster, simulation.orchestrator, service)
@@ -197,7 +197,7 @@ describe('the simulated swarm', () => {
     expect(() => findService(simulation.cluster, 'shop_web')).toThrow('service shop_web not found')
   })
 
-  it('has a past that agrees with what is there', () => {
+  it('has an event history that matches its objects', () => {
     const { cluster } = calm()
     const past = cluster.events.filter((event) => event.time * 1000 < start - 180_000)
     expect(past.length).toBeGreaterThanOrEqual(8)
@@ -227,12 +227,12 @@ describe('the simulated swarm', () => {
     expect(tasks.filter((at) => at < (begun?.time ?? 0))).toEqual([])
   })
 
-  it('has no past of what it does not have', () => {
+  it('has no history for services that do not exist', () => {
     const { cluster } = calm(1, 0)
     expect(cluster.events.filter((event) => event.Type === 'service')).toEqual([])
   })
 
-  it('is the same swarm twice for the same seed', () => {
+  it('is reproducible for the same seed', () => {
     const names = (): string[] => [...calm().cluster.tasks.keys()]
     expect(names()).toEqual(names())
   })

@@ -1,4 +1,4 @@
-// A whole simulated swarm: what it holds, what keeps it in step, and its time. Knows nothing of HTTP.
+// The simulated swarm: its state, orchestrator and clock. Independent of HTTP.
 import { Clock } from './clock.ts'
 import { seededRandom } from './random.ts'
 import { habits, seedSwarm } from './seed/seed.ts'
@@ -9,25 +9,24 @@ import { Orchestrator } from './swarm/orchestrator.ts'
 export interface SimulationOptions {
   readonly nodes: number
   readonly services: number
-  /** The name of each node by its number from 1 on; default `demo-node1` …. */
+  /** Nodes are numbered from 1. Default: `demo-node1` and so on. */
   readonly hostname?: (number: number) => string
   readonly seed?: number
-  /** 2: everything takes half its time. */
+  /** 2 runs the simulation twice as fast. */
   readonly speed?: number
-  /** Whether things happen by themselves; tests that count do without. Default true. */
+  /** Whether random failures and job runs occur. Turn this off for deterministic tests. Default: true. */
   readonly life?: boolean
-  /** Milliseconds since 1970 at which the simulation stands when it is handed over. */
+  /** The simulated time after the warm-up, in epoch milliseconds. */
   readonly now: number
 }
 
 export interface Simulation {
   readonly cluster: Cluster
   readonly orchestrator: Orchestrator
-  /** Lets the simulated time reach `now`. */
   advance(now: number): void
 }
 
-/** So much has happened before anybody looks, in milliseconds: a job has run, something has crashed. */
+/** The simulation starts this far in the past, so that a job has already run and a task has crashed. */
 const past = 180_000
 
 export function startSimulation(options: SimulationOptions): Simulation {

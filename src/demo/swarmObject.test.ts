@@ -1,4 +1,4 @@
-// The demo swarm as an object: its keys and tokens, its CA, and leaving it, as a real engine answers.
+// The demo's /swarm endpoints must respond like a real engine.
 import { X509Certificate } from 'node:crypto'
 import { request } from 'node:http'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -56,7 +56,7 @@ async function update(change: Record<string, unknown>, query = '') {
 }
 
 describe('the swarm', () => {
-  it('has join tokens of the engine’s own form, and a root that is a certificate', async () => {
+  it('has join tokens in Docker’s format and a valid root certificate', async () => {
     const { JoinTokens, TLSInfo } = await swarm()
     for (const token of [JoinTokens.Worker, JoinTokens.Manager])
       expect(token).toMatch(/^SWMTKN-1-[a-z0-9]{50}-[a-z0-9]{25}$/)
@@ -67,7 +67,7 @@ describe('the swarm', () => {
     for (const { Description } of await nodes()) expect(Description.TLSInfo).toEqual(TLSInfo)
   })
 
-  it('tells of itself in /info without the tokens', async () => {
+  it('appears in /info without its tokens', async () => {
     const { JoinTokens } = await swarm()
     const info = JSON.stringify((await ask('/info')).json)
     expect(info).toContain((await swarm()).ID)
@@ -82,7 +82,7 @@ describe('the swarm', () => {
     expect(after.Manager).toBe(before.Manager)
   })
 
-  it('keeps what it is given, and refuses an old version or what cannot be', async () => {
+  it('saves spec updates and rejects stale versions and invalid values', async () => {
     const { Version, Spec } = await swarm()
     await update({ Orchestration: { TaskHistoryRetentionLimit: 2 } })
     expect((await swarm()).Spec).toMatchObject({ Orchestration: { TaskHistoryRetentionLimit: 2 } })
@@ -102,7 +102,7 @@ describe('the swarm', () => {
     expect(CAConfig).toMatchObject({ ExternalCAs: [{ CACert: (await swarm()).TLSInfo.TrustRoot }] })
   })
 
-  it('has an unlock key while it locks its managers, another after each rotation', async () => {
+  it('has an unlock key while autolock is on, and a new one after each rotation', async () => {
     const key = async (): Promise<unknown> => (await ask('/swarm/unlockkey')).json
     expect(await key()).toEqual({ UnlockKey: '' })
     await update({ EncryptionConfig: { AutoLockManagers: true } })
@@ -119,7 +119,7 @@ describe('the swarm', () => {
     expect(await key()).toEqual({ UnlockKey: '' })
   })
 
-  it('gives one node after the other a certificate of a new root, then trusts only that', async () => {
+  it('renews node certificates one by one and then trusts only the new root', async () => {
     // The demo follows the system clock, which this test moves itself so that it sees every step.
     vi.useFakeTimers({ toFake: ['Date'] })
     onTestFinished(() => void vi.useRealTimers())
@@ -146,10 +146,10 @@ describe('the swarm', () => {
   })
 })
 
-describe('its membership', () => {
+describe('swarm membership', () => {
   const token = `SWMTKN-1-${'a'.repeat(50)}-${'b'.repeat(25)}`
 
-  it('is refused twice, and left only by force', async () => {
+  it('rejects init and join while in a swarm, and requires force to leave', async () => {
     const inIt = { status: 503, json: { message: expect.stringContaining('already part of a swarm') } }
     expect(await ask('/swarm/init', {})).toEqual(inIt)
     expect(await ask('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toEqual(inIt)
@@ -167,7 +167,7 @@ describe('its membership', () => {
     expect((await ask('/swarm/leave?force=1', {})).status).toBe(503)
   })
 
-  it('begins anew with one manager and nothing else', async () => {
+  it('initializes an empty swarm with one manager', async () => {
     const before = await swarm()
     await ask('/swarm/leave?force=1', {})
     expect((await ask('/swarm/init', { AdvertiseAddr: '10.20.0.1', AutoLockManagers: true })).status).toBe(
@@ -180,7 +180,7 @@ describe('its membership', () => {
     expect((await ask('/swarm/unlockkey')).json).not.toEqual({ UnlockKey: '' })
   })
 
-  it('finds nobody to join', async () => {
+  it('cannot join another swarm', async () => {
     await ask('/swarm/leave?force=1', {})
     expect(await ask('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: 'x' })).toEqual({
       status: 500,

@@ -1,4 +1,4 @@
-// Everything that stands around the pages: theme, live api, notices, routes.
+// The root component, which provides the theme, the live API, notifications and routing.
 import { Notifications } from '@mantine/notifications'
 import { RouterProvider, type createHashRouter } from 'react-router'
 import { ApiProvider } from './api/ApiProvider.tsx'
@@ -17,7 +17,7 @@ export function App({ api, router }: AppProps) {
         <section aria-label="Notices">
           <Notifications position="bottom-right" limit={4} withinPortal={false} />
         </section>
-        {/* As a transition, a page would wait for seconds while a large cluster changes: each change starts it anew. */}
+        {/* Every cluster change restarts a transition, which would delay navigation by seconds in a large cluster. */}
         <RouterProvider router={router} useTransitions={false} />
       </ApiProvider>
     </SwarmdeckTheme>

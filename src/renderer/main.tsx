@@ -1,4 +1,4 @@
-// Starts the page: connects to the program, then draws.
+// The renderer's entry point.
 import './api/withoutEval.ts'
 import './theme/styles.ts'
 import { StrictMode } from 'react'
@@ -11,7 +11,7 @@ import { createRouter, loadAhead } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/focusAfterBusy.ts'
 import { handleNewWindowClicks } from './ui/newWindowClicks.ts'
 
-// The address of another run, pasted into this tab: its token is read when the page loads, and is no page to open.
+// Pasting a URL with a new token only changes the fragment. Reload to read the token instead of routing to it.
 window.addEventListener('hashchange', (event) => {
   if (!window.location.hash.startsWith('#token=')) return
   event.stopImmediatePropagation()
@@ -33,6 +33,6 @@ if (root) {
       </ShownHostContext>
     </StrictMode>,
   )
-  // A page that cannot be loaded says so when it is opened.
+  // A page that fails to preload reports its error when it is opened.
   loadAhead().catch(() => {})
 }

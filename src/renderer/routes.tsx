@@ -1,6 +1,5 @@
-// The address of every page. A hash router: one file serves every address in both hosts, the token's place behind the # is
-// the page's too, and back, forward, reload and a copied link work the same. The two start pages are
-// part of the entry bundle. Other pages load when they are first opened, the busiest ones ahead.
+// The route table. A hash router lets one HTML file serve every URL, with the same history, reload and link behavior in
+// both hosts. The two start pages are in the entry bundle. Other pages load lazily, and the most used ones are preloaded.
 import { createHashRouter, Navigate, type RouteObject } from 'react-router'
 import { ClusterPages } from './features/frame/ClusterPages.tsx'
 import { DemoRedirect } from './features/frame/DemoRedirect.tsx'
@@ -172,7 +171,7 @@ const routes: RouteObject[] = [
   {
     element: <Frame />,
     errorElement: <PageFault />,
-    // Nothing for the moment that a page takes to load: it comes from the same machine.
+    // Pages load from the same computer, too quickly to need a placeholder.
     hydrateFallbackElement: <></>,
     children: [
       {
@@ -206,7 +205,7 @@ const routes: RouteObject[] = [
 const LOAD_AHEAD_DELAY_MS = 1500
 const loadedAhead = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
 
-/** Loads the pages that nearly everybody opens, one by one while nothing else is to do. */
+/** Preloads the most used pages one at a time while the browser is idle. */
 export async function loadAhead(): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, LOAD_AHEAD_DELAY_MS))
   for (const path of loadedAhead) {
@@ -218,5 +217,5 @@ export async function loadAhead(): Promise<void> {
   }
 }
 
-/** Made only when the address holds a page: the token that it may begin with is taken out before. */
+/** Call this only after the token has been removed from the URL fragment. */
 export const createRouter = () => createHashRouter(routes)

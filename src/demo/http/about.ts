@@ -1,4 +1,4 @@
-// What the simulated engine says of itself: GET /version, /info and /swarm.
+// The responses for GET /version, /info and /swarm.
 import { engineVersion } from '../seed/nodes.ts'
 import type { DemoNode } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
@@ -118,7 +118,7 @@ export function infoView(cluster: Cluster, own: DemoNode | undefined): object {
 }
 
 function swarmPart(cluster: Cluster, own: DemoNode | undefined): object {
-  // The simulated nodes are down only once they have left.
+  // A simulated node is only down after it has left the swarm.
   if (cluster.swarm.left || own?.Status.State !== 'ready')
     return {
       NodeID: '',

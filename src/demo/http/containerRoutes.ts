@@ -1,4 +1,4 @@
-// What a task's container is asked besides its settings: its processes, its files, and to stop.
+// Container routes for processes, files and lifecycle.
 import { buffer } from 'node:stream/consumers'
 import { extract, pack } from 'tar-stream'
 import { filesOf, type DemoFiles } from '../files.ts'
@@ -68,7 +68,7 @@ const filesHere = (call: Call): DemoFiles => {
   return filesOf(task, cluster.services.get(task.serviceId)?.Spec.Name ?? task.serviceId)
 }
 
-/** As Go writes the mode of a folder. */
+/** Go's `fs.ModeDir` bit. */
 const goFolder = 2 ** 31
 
 async function sendArchive(call: Call): Promise<'streamed'> {
@@ -152,7 +152,7 @@ function end(call: Call, code: number): Answer {
   return { status: 204 }
 }
 
-/** With the columns that Swarmdeck asks for. */
+/** Always returns the columns that Swarmdeck requests. */
 function top(call: Call): Answer {
   const { cluster } = call.simulation
   const task = runningTask(call)
@@ -175,7 +175,7 @@ function top(call: Call): Answer {
 
 type Program = readonly [command: string, uid: number, share: number]
 
-/** By the image; everything else is one server with a helper. */
+/** Other images get a single generic server process. */
 const known: ReadonlyArray<readonly [image: RegExp, programs: readonly Program[]]> = [
   [
     /postgres/,
@@ -207,7 +207,7 @@ function programsOf(cluster: Cluster, task: DemoTask): readonly Program[] {
   return known.find(([fits]) => fits.test(image))?.[1] ?? [[`/app/${name}`, 1000, 1]]
 }
 
-/** As `ps` writes times: `[DD-]hh:mm:ss`. */
+/** The time format of `ps`: `[DD-]hh:mm:ss`. */
 function clock(seconds: number): string {
   const whole = Math.floor(seconds)
   const parts = [Math.floor(whole / 3600) % 24, Math.floor(whole / 60) % 60, whole % 60]

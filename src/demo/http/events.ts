@@ -1,4 +1,4 @@
-// GET /events: what happened since, then what happens, one JSON object a line.
+// GET /events: replays past events and then streams new ones, one JSON object per line.
 import { Refusal } from '../refusal.ts'
 import type { SwarmEvent } from '../swarm/cluster.ts'
 import type { Filters } from './filters.ts'
@@ -70,7 +70,7 @@ function passes(event: SwarmEvent, filters: Filters): boolean {
   )
 }
 
-/** Seconds since 1970 with an optional fraction, as the engine takes them. Milliseconds out. */
+/** Converts Docker's fractional Unix seconds to milliseconds. */
 export function timeOf(text: string | null): number | null {
   if (text === null || text === '') return null
   const seconds = Number(text)

@@ -1,5 +1,5 @@
-// Commands in containers (exec). Terminals and the commands of `service.exec` run in a simulated shell. Of Swarmdeck's own
-// scripts, three are answered: which program runs, hang up, and stop a command.
+// Exec routes. Terminals and `service.exec` commands run in a simulated shell. Three of Swarmdeck's helper scripts are
+// also recognized: find the foreground program, hang up, and stop a command.
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
@@ -16,7 +16,7 @@ import { databaseOutput, isScratch } from './scratchContainers.ts'
 interface Exec {
   readonly id: string
   readonly pid: number
-  /** Null in a container outside of services. */
+  /** Null for a standalone container. */
   readonly task: DemoTask | null
   readonly command: readonly string[]
   readonly user: string
@@ -82,7 +82,7 @@ export const execRoutes: readonly Route[] = [
       const said = databaseOutput(exec.command.join(' ')) ?? Buffer.from(besideShell(call, exec))
       call.response.writeHead(200, { 'Content-Type': 'application/vnd.docker.raw-stream' })
       call.response.end(framed(said))
-      // Other programs are not there.
+      // No other program exists in the container.
       exec.exitCode = exec.command[0] === 'sh' ? 0 : 127
       return 'streamed'
     },
@@ -141,7 +141,7 @@ function find(cluster: Cluster, id: string): Exec {
   return exec
 }
 
-/** What a script prints that asks about a shell in the same container, or ends it. */
+/** Simulates the helper scripts that inspect or stop a shell in the same container. */
 function besideShell({ simulation }: Call, { task, command }: Exec): string {
   const script = command.join(' ')
   const marked = [...execsOf(simulation.cluster).values()].find(
@@ -166,7 +166,7 @@ function besideShell({ simulation }: Call, { task, command }: Exec): string {
   return program === null ? '' : `${program}\n`
 }
 
-/** A program without a terminal reads its input to the end. */
+/** An exec without a TTY consumes its input and then exits. */
 function takeInput(exec: Exec, socket: Duplex): void {
   socket.write(upgraded)
   socket.resume()
@@ -179,14 +179,14 @@ function takeInput(exec: Exec, socket: Duplex): void {
 const upgraded =
   'HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.raw-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'
 
-/** Images that hold one program and nothing else. */
+/** Simulates distroless images. */
 const withoutShell = /\/checkout[:@]/
 const hasShell = (task: DemoTask): boolean => !withoutShell.test(task.spec.ContainerSpec?.Image ?? '')
 
 const programNotFound = (program: string): string =>
   `OCI runtime exec failed: exec failed: unable to start container process: exec: "${program}": executable file not found in $PATH: unknown\r\n`
 
-/** Takes over the connection of a request that wants a terminal, as the engine does. */
+/** Hijacks the HTTP connection for an interactive exec, as Docker does. */
 export function startTerminal(
   cluster: Cluster,
   request: IncomingMessage,
@@ -232,7 +232,7 @@ export function startTerminal(
     print: (text) => void socket.write(text),
     onEnd,
   })
-  // The request's own body comes first.
+  // Skip the request body, which precedes the terminal input.
   let left = Number(request.headers['content-length'] ?? 0)
   const take = (chunk: Buffer): void => {
     const typed = chunk.subarray(Math.min(left, chunk.length))

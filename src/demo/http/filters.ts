@@ -1,19 +1,19 @@
-// The `filters` query as the engine reads it: {"name":["x"]} or, from older clients, {"name":{"x":true}}.
+// Parses Docker's `filters` query parameter: {"name":["x"]} or, from older clients, {"name":{"x":true}}.
 import { z } from 'zod'
 import { Refusal } from '../refusal.ts'
 
 const given = z.record(z.string(), z.union([z.array(z.string()), z.record(z.string(), z.boolean())]))
 
 export interface Filters {
-  /** null where this filter was not given. */
+  /** Null if the filter is absent. */
   values(key: string): readonly string[] | null
-  /** Whether any value passes; true where the filter was not given. */
+  /** True if any value matches or the filter is absent. */
   some(key: string, passes: (value: string) => boolean): boolean
-  /** Whether all values pass, as labels are compared. */
+  /** Label filters require every value to match. */
   labels(key: string, labels: Readonly<Record<string, string>>): boolean
 }
 
-/** @throws Refusal 400 for what is no JSON, or a filter that is not among `allowed`. */
+/** @throws DockerApiError 400 for invalid JSON or a filter that is not in `allowed` */
 export function readFilters(text: string | null, allowed: readonly string[]): Filters {
   const parsed = text === null || text === '' ? {} : parse(text)
   const filters = new Map<string, readonly string[]>()

@@ -1,4 +1,4 @@
-// The containers of each of the demo's nodes.
+// Lists, inspects and removes the containers on a demo node.
 import { isPastRunning, type DemoNode } from '../objects.ts'
 import { hash32 } from '../random.ts'
 import { Refusal } from '../refusal.ts'
@@ -66,7 +66,7 @@ export const hostRoutes: readonly Route[] = [
   },
 ]
 
-/** As the engine keeps it of the last checks. */
+/** Docker's health status after repeated failed checks. */
 const unhealthy = {
   Status: 'unhealthy',
   FailingStreak: 3,
@@ -81,7 +81,7 @@ function find(cluster: Cluster, own: DemoNode | undefined, id: string) {
   throw new Refusal(404, `No such container: ${id}`)
 }
 
-/** Those of tasks, and what earlier versions have left. */
+/** Task containers, plus stopped containers left over from earlier versions. */
 export function containers(cluster: Cluster, own: DemoNode | undefined, all: boolean): DemoContainer[] {
   const left = !all || own === undefined || cluster.swarm.left ? [] : leftOn(cluster, own).containers
   return [...ofTasks(cluster, own, all), ...left.map((each) => leftContainer(cluster, each))].filter(
@@ -129,7 +129,7 @@ interface DemoContainer {
   readonly SizeRw: number
   readonly Labels: Readonly<Record<string, string>>
   readonly Mounts: ReadonlyArray<{ readonly Name: string | undefined }>
-  /** Go's zero time while it has not ended; only an inspection tells it. */
+  /** Go's zero time until the container exits. Docker only reports this on inspect. */
   readonly finishedAt: string
   readonly oomKilled: boolean
   readonly isUnhealthy: boolean

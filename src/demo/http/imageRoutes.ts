@@ -1,4 +1,4 @@
-// The images of each of the demo's nodes, and what else takes space there: those of tasks, and what is left of earlier ones.
+// Images, build cache and disk usage on each demo node.
 import type { DemoNode } from '../objects.ts'
 import { digestOf, hash32 } from '../random.ts'
 import { Refusal } from '../refusal.ts'
@@ -18,13 +18,13 @@ interface DemoImageRecord {
 }
 
 interface Disk {
-  /** What tasks have pulled, by id: it stays when they are gone. */
+  /** Pulled images by ID. They remain after their tasks are gone. */
   readonly pulled: Map<string, DemoImage>
-  /** Ids of images that were removed by hand. */
+  /** The IDs of manually removed images. */
   readonly removed: Set<string>
   isCachePruned: boolean
 }
-/** By node. */
+/** The inner map is keyed by node ID. */
 const disks = new WeakMap<Cluster, Map<string, Disk>>()
 
 export const imageRoutes: readonly Route[] = [
@@ -134,7 +134,7 @@ const dayMs = 24 * 3_600_000
 const isIdle = ({ LastUsedAt, InUse }: { readonly LastUsedAt: string; readonly InUse: boolean }): boolean =>
   !InUse && Date.now() - Date.parse(LastUsedAt) > dayMs
 
-/** Only on the node that builds. */
+/** Only the build node has a build cache. */
 function buildCache(cluster: Cluster, own: DemoNode | undefined) {
   if (own === undefined || !buildsThere(cluster, own)) return []
   const isCleaned = diskOf(cluster, own).isCachePruned

@@ -1,4 +1,4 @@
-// GET /services/{id}/logs, /tasks/{id}/logs and /containers/{id}/logs: frames of eight header bytes and one line each.
+// GET /services/{id}/logs, /tasks/{id}/logs and /containers/{id}/logs. Each frame is an 8-byte header and one line.
 import type { DemoTask } from '../objects.ts'
 import { Refusal } from '../refusal.ts'
 import { findService, findTask } from '../swarm/find.ts'
@@ -9,7 +9,6 @@ import { isTrue } from './readRoutes.ts'
 import type { Call, Route } from './router.ts'
 import { tasksHere } from './volumeRoutes.ts'
 
-/** How often a followed log looks for new lines. */
 const followMs = 200
 
 export const logRoutes: readonly Route[] = [
@@ -42,7 +41,7 @@ export const logRoutes: readonly Route[] = [
   },
 ]
 
-/** A container's log has only those that its log driver was told to add: none here. */
+/** Container logs only have the details that the log driver is configured to add, and the demo configures none. */
 function withoutDetails(query: URLSearchParams): URLSearchParams {
   const without = new URLSearchParams(query)
   without.delete('details')
@@ -88,7 +87,7 @@ function logs({ simulation, query, request, response }: Call, tasks: () => Itera
     return 'streamed'
   }
   const timer = setInterval(() => {
-    // A reader that is slower than the log waits for its own sake: lines are computed when they are taken.
+    // Lines are generated on demand, so a slow reader loses nothing by skipping a poll.
     if (response.writableNeedDrain) return
     const now = cluster.clock.now()
     send(read(Math.max(upTo, since), now, Infinity))

@@ -1,4 +1,4 @@
-// Routes that only read: lists and single objects of the swarm.
+// Read-only routes that list and inspect swarm objects.
 import { Refusal } from '../refusal.ts'
 import { isWanted } from '../swarm/cluster.ts'
 import { findNetwork, findNode, findService, findTask } from '../swarm/find.ts'
@@ -89,7 +89,7 @@ function service({ simulation, parts, query }: Call): { json: unknown } {
   return { json: isTrue(query.get('insertDefaults')) ? withDefaults(found) : found }
 }
 
-/** Begins with the index that holds least, so that one service's tasks do not cost a walk over all. */
+/** Starts from the narrowest index, so that filtering by service does not scan all tasks. */
 function tasks({ simulation, query }: Call): { raw: Iterable<string> } {
   const { cluster } = simulation
   const filters = readFilters(query.get('filters'), [
@@ -128,7 +128,7 @@ function tasks({ simulation, query }: Call): { raw: Iterable<string> } {
   return { raw: listed(found, (task) => taskJson(cluster, task)) }
 }
 
-/** A JSON array, some items at a time. */
+/** Serializes a JSON array in batches. */
 function* listed<T>(items: readonly T[], jsonOf: (item: T) => string): Generator<string> {
   const portion = 200
   yield '['

@@ -1,5 +1,5 @@
-// Logging in to a registry: the simulated swarm reaches the one that its images come from, and takes any password there but
-// `wrong`. Others it does not reach, so that no made-up login is ever kept for a registry that there is.
+// POST /auth. The demo's own registry accepts any password except `wrong`. All other registries are unreachable, so that
+// made-up credentials are never saved for a real registry.
 import { z } from 'zod'
 import { Refusal } from '../refusal.ts'
 import type { Route } from './router.ts'
@@ -27,7 +27,7 @@ export const registryRoutes: readonly Route[] = [
       if (password === 'wrong')
         throw new Refusal(
           401,
-          `Get "https://${host}/v2/": unauthorized: authentication required (the demo takes any password but this one)`,
+          `Get "https://${host}/v2/": unauthorized: authentication required (the demo accepts any other password)`,
         )
       return { json: { Status: 'Login Succeeded', IdentityToken: '' } }
     },

@@ -1,4 +1,4 @@
-// Finds the handler of a request: version in the path or not, then method and path.
+// Matches requests to routes by method and path, with an optional API version prefix.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { z } from 'zod'
 import { Refusal } from '../refusal.ts'
@@ -8,35 +8,35 @@ import { newestApi, oldestApi } from './about.ts'
 
 export interface Call {
   readonly simulation: Simulation
-  /** The node whose engine is asked; undefined before there is a swarm. */
+  /** The node that receives the request. Undefined before a swarm exists. */
   readonly own: DemoNode | undefined
   readonly request: IncomingMessage
   readonly response: ServerResponse
-  /** What stood for the starred parts of the path. */
+  /** The values of the path's wildcards. */
   readonly parts: readonly string[]
   readonly query: URLSearchParams
-  /** The JSON body. @throws Refusal 400 */
+  /** Parses the JSON body. @throws DockerApiError 400 */
   readonly body: <T>(schema: z.ZodType<T>) => Promise<T>
 }
 
 export interface Answer {
   readonly status?: number
   readonly json?: unknown
-  /** JSON that is text already; a long one in pieces, between which others are answered. */
+  /** Serialized JSON. Use an iterable for a long response so that it does not block other requests. */
   readonly raw?: string | Iterable<string>
 }
-/** `streamed`: the handler answers by itself. */
+/** A handler returns `streamed` if it writes the response itself. */
 export type Handler = (call: Call) => Answer | 'streamed' | Promise<Answer | 'streamed'>
 export interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
-  /** `*` for one part, `**` for several, as in names of images. */
+  /** `*` matches one path segment. `**` matches several, as in image names. */
   readonly path: string
   readonly handle: Handler
 }
 
 export type Find = (method: string, path: string) => { handle: Handler; parts: readonly string[] }
 
-/** @throws Refusal 404 as the engine answers what it does not know; 400 for a version it does not speak. */
+/** @throws DockerApiError 404 for an unknown route, or 400 for an unsupported API version */
 export function router(routes: readonly Route[]): Find {
   const compiled = routes.map((route) => ({
     ...route,
@@ -91,7 +91,6 @@ function decode(part: string): string {
   }
 }
 
-/** More than any spec needs. */
 const maxBody = 4 * 1024 * 1024
 
 export async function readBody<T>(request: IncomingMessage, schema: z.ZodType<T>): Promise<T> {

@@ -1,5 +1,5 @@
-// Containers outside of services, as copies, backups and restores make them: they take and give files, and run scripts that this
-// demo answers. Also what the tools of databases print in the containers of tasks.
+// Simulates the helper containers that data copies, backups and restores create, and the output of database tools in
+// task containers.
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
 import type { Readable } from 'node:stream'
@@ -9,7 +9,7 @@ import { hash32 } from '../random.ts'
 
 interface ScratchContainer {
   readonly volume: string
-  /** Ends by itself at once. */
+  /** A job exits as soon as it starts. */
   readonly isJob: boolean
   state: 'created' | 'running' | 'exited'
 }
@@ -41,7 +41,7 @@ export function turnScratch(id: string, to: 'start' | 'stop'): boolean {
   return true
 }
 
-/** GET /containers/{id}/json; null where it is none of these. */
+/** GET /containers/{id}/json. Null if the ID is not a helper container. */
 export function inspectScratch(id: string): object | null {
   const found = containers.get(id)
   if (found === undefined) return null
@@ -49,7 +49,7 @@ export function inspectScratch(id: string): object | null {
   return { Id: id, State, Config: {}, NetworkSettings: { Networks: {} } }
 }
 
-/** The files of its volume: some, always the same. */
+/** Generates a deterministic set of files for the container's volume. */
 export function scratchArchive(id: string, modified: Date): Pack {
   const { volume = '' } = containers.get(id) ?? {}
   const archive = pack()
@@ -101,7 +101,7 @@ const sqlDump = (end: string, name: string): string =>
     '',
   ].join('\n')
 
-/** What the scripts of `main/backups/databaseTools.ts` print; null for another one. */
+/** The output of the backup scripts in `databaseTools.ts`. Null for any other script. */
 export function databaseOutput(script: string): Buffer | null {
   if (script.includes('exec pg_dumpall'))
     return Buffer.from(sqlDump('-- PostgreSQL database cluster dump complete', 'auth'))

@@ -1,4 +1,4 @@
-// Secrets and configs: listed, read, created and removed. What a secret holds is never given out again.
+// Routes for secrets and configs. As in Docker, a secret's data cannot be read back.
 import { z } from 'zod'
 import type { DemoSecret } from '../objects.ts'
 import { Refusal, rpcRefusal } from '../refusal.ts'

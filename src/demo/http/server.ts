@@ -1,4 +1,4 @@
-// The simulated engine's HTTP side: headers, errors in the engine's form, and one line to each route.
+// The simulated engine's HTTP server. It sets the common headers, dispatches to routes and formats errors like Docker.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { createServer } from 'node:http'
 import { pipeline, Readable } from 'node:stream'
@@ -25,7 +25,7 @@ import { needsManager, notManager, swarmRoutes } from './swarmRoutes.ts'
 import { ownNode } from './views.ts'
 import { volumeRoutes } from './volumeRoutes.ts'
 
-/** Not listening yet. `now` is asked before each request, so that what is due has happened when it is answered. */
+/** The caller must call `listen`. The simulation advances to `now()` before each request. */
 export function engineServer(simulation: Simulation, now: () => number): Server {
   const ping: Route = {
     method: 'GET',
@@ -91,7 +91,7 @@ export function engineServer(simulation: Simulation, now: () => number): Server 
     })
   })
   server.on('upgrade', (request, socket, head) => startTerminal(simulation.cluster, request, socket, head))
-  // As a real engine does, it leaves it to its clients when a connection that nobody uses ends.
+  // Like Docker, never close idle connections.
   server.keepAliveTimeout = 0
   return server
 }
@@ -99,7 +99,7 @@ export function engineServer(simulation: Simulation, now: () => number): Server 
 function send(response: ServerResponse, { status = 200, json, raw }: Answer): void {
   if (raw !== undefined && typeof raw !== 'string') {
     response.writeHead(status, { 'Content-Type': 'application/json' })
-    // Whoever leaves in the middle ends it.
+    // Ignore errors from clients that disconnect early.
     pipeline(Readable.from(raw), response, () => {})
     return
   }

@@ -1,4 +1,4 @@
-// What the containers use, as an engine says it, and what its machine counts: the demo has no /proc to read.
+// Container stats in Docker's format, and node counters that replace /proc in the demo.
 import { Refusal } from '../refusal.ts'
 import { containerLoad, machineLoad, pastOf, type ContainerLoad, type MachineLoad } from '../swarm/load.ts'
 import type { Call, Route } from './router.ts'
@@ -6,9 +6,9 @@ import { tasksHere } from './volumeRoutes.ts'
 
 export const statsRoutes: readonly Route[] = [
   { method: 'GET', path: '/containers/*/stats', handle: stats },
-  // No engine has the next ones.
+  // The remaining routes exist only in the demo.
   {
-    // The fifth node's packets are dropped on the third, until its port is opened.
+    // The third node drops packets from the fifth until its port is opened.
     method: 'GET',
     path: '/demo/network',
     handle: ({ simulation: { cluster } }) => {
@@ -31,7 +31,7 @@ export const statsRoutes: readonly Route[] = [
     handle: ({ simulation: { cluster } }) => ({ json: pastOf(cluster) }),
   },
   {
-    // All containers in one answer, so that a demo of any size is read quickly.
+    // One response covers all containers, which keeps large demos fast.
     method: 'GET',
     path: '/demo/counters',
     handle: ({ simulation: { cluster }, own }) => {
@@ -44,7 +44,7 @@ export const statsRoutes: readonly Route[] = [
   },
 ]
 
-/** As the program says them that counts on a real node; a container's line begins with the id of its task. */
+/** The output format of the metrics script on a real node, except that container lines start with the task ID. */
 function counterLines(machine: MachineLoad, containers: readonly ContainerLoad[]): string {
   const { uptimeSeconds: up, coreSeconds, pressure } = machine
   const kib = (total: number, used: number): number[] =>
@@ -75,7 +75,7 @@ function counterLines(machine: MachineLoad, containers: readonly ContainerLoad[]
     .join('\n')
 }
 
-/** One reading, as `one-shot=true` asks for. */
+/** Returns a single sample, as with `one-shot=true`. */
 function stats({ simulation: { cluster }, own, parts }: Call): { json: object } {
   const [id = ''] = parts
   const task = tasksHere(cluster, own).find(({ containerId }) => containerId?.startsWith(id))

@@ -1,4 +1,4 @@
-// The swarm as such: its object, its keys, and this engine's own part in it.
+// Routes under /swarm: settings, keys and this node's membership.
 import { z } from 'zod'
 import { Refusal, rpcRefusal } from '../refusal.ts'
 import { joinTokens, swarmSpec, unlockKeyOf } from '../swarm/swarmItself.ts'
@@ -47,7 +47,6 @@ export const swarmRoutes: readonly Route[] = [
   { method: 'POST', path: '/swarm/update', handle: update },
 ]
 
-/** What only a manager answers. */
 export function needsManager(path: string): boolean {
   return (
     /^\/(?:nodes|services|tasks|secrets|configs)(?:\/|$)/.test(path) ||
@@ -79,7 +78,7 @@ async function init({ simulation: { cluster, orchestrator }, body }: Call): Prom
   return { json: ownNode(cluster)?.ID ?? '' }
 }
 
-/** Nobody listens at any address that it could be told. */
+/** Always fails, because there is no other swarm to join. */
 async function join({ simulation: { cluster }, body }: Call): Promise<Answer> {
   const { RemoteAddrs, JoinToken } = await body(joinGiven)
   if (!cluster.swarm.left) throw alreadyInSwarm()

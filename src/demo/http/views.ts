@@ -1,11 +1,11 @@
-// The engine's answers about tasks, services, networks and itself, made of the simulation's state.
+// Converts the simulation's tasks, services and networks to Docker API responses.
 import { isPastRunning } from '../objects.ts'
 import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
 const made = new WeakMap<DemoTask, { version: number; json: string }>()
 
-/** GET /tasks/{id} as text; made once for each version, since lists of tens of thousands are asked for. */
+/** Cached per task version, because a list can contain tens of thousands of tasks. */
 export function taskJson(cluster: Cluster, task: DemoTask): string {
   const known = made.get(task)
   if (known?.version === task.version) return known.json
@@ -140,7 +140,7 @@ export function networkView(cluster: Cluster, network: DemoNetwork, verbose = fa
   }
 }
 
-/** The containers of one node that are in a network: no engine knows those of others. */
+/** Like Docker, lists only the containers on the local node. */
 export function containersIn(
   cluster: Cluster,
   network: DemoNetwork,
@@ -174,7 +174,7 @@ function gatewayOf(subnet: string): string {
   return subnet.replace(/\.\d+\/\d+$/, '.1')
 }
 
-/** The machine that this engine pretends to be: the first one. */
+/** By default, the engine acts as the first node. */
 export function ownNode(cluster: Cluster): DemoNode | undefined {
   for (const node of cluster.nodes.values()) return node
   return undefined

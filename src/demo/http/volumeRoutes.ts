@@ -1,4 +1,4 @@
-// The volumes of each of the demo's nodes: those its tasks mount, and those that were made there.
+// The volumes on each demo node, whether mounted by tasks or created manually.
 import { z } from 'zod'
 import type { DemoNode, DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
@@ -33,7 +33,7 @@ const mount = z.looseObject({
     .optional(),
 })
 
-/** By hand, on each node by its id; a name that was removed has null. */
+/** Keyed by node ID and then by volume name. Null marks a removed volume. */
 const made = new WeakMap<Cluster, Map<string, Map<string, DemoVolume | null>>>()
 
 export const volumeRoutes: readonly Route[] = [
@@ -99,7 +99,6 @@ function find(cluster: Cluster, own: DemoNode | undefined, name: string): DemoVo
   throw new Refusal(404, `get ${name}: no such volume`)
 }
 
-/** Those that tasks of this node mount, and those made by hand. */
 export function volumesOf(cluster: Cluster, own: DemoNode | undefined): DemoVolume[] {
   const hand = handMade(cluster, own)
   const found = new Map<string, DemoVolume>()
@@ -110,7 +109,7 @@ export function volumesOf(cluster: Cluster, own: DemoNode | undefined): DemoVolu
       const labels = stack === undefined ? null : { 'com.docker.stack.namespace': stack }
       const volume = volumeOf(Source, options, labels, cluster.swarm.createdAt)
       found.set(Source, volume)
-      // It stays when the task goes.
+      // The volume outlives its task.
       if (!hand.has(Source)) hand.set(Source, volume)
     }
   }
@@ -120,13 +119,13 @@ export function volumesOf(cluster: Cluster, own: DemoNode | undefined): DemoVolu
   return [...found.values()]
 }
 
-/** The mounts of a task that are volumes with a name. */
+/** The task's named volume mounts. */
 export const mountsOf = (task: DemoTask): Array<z.infer<typeof mount>> => {
   const all = z.array(mount).safeParse(task.spec.ContainerSpec?.['Mounts']).data ?? []
   return all.filter(({ Type, Source }) => Type === 'volume' && Source)
 }
 
-/** Ended containers that were removed by hand, by their id. */
+/** The IDs of manually removed containers. */
 const removed = new WeakMap<Cluster, Set<string>>()
 export function removedFrom(cluster: Cluster): Set<string> {
   const known = removed.get(cluster) ?? new Set<string>()
@@ -134,7 +133,7 @@ export function removedFrom(cluster: Cluster): Set<string> {
   return known
 }
 
-/** With a container on this node. A machine that left its swarm runs none of its tasks. */
+/** The tasks that have a container on this node. Empty after the node has left the swarm. */
 export const tasksHere = (cluster: Cluster, own: DemoNode | undefined): DemoTask[] =>
   cluster.swarm.left || own === undefined
     ? []

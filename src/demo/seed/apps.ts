@@ -1,4 +1,4 @@
-// The demo's apps: services of the shop that say which repository they are built from, with the versions to go back to.
+// The demo's apps: shop services with a source repository and earlier versions to roll back to.
 import { recordLabel } from '../../shared/apps/appRecord.ts'
 import { digestOf } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'
@@ -46,7 +46,7 @@ const apps = [
   },
 ] as const
 
-/** Labels their services as a deploy of the app does. */
+/** Adds the labels that a real app deployment would set. */
 export function seedApps(cluster: Cluster): void {
   for (const { service: name, image, repository, port, domain, autoDeploy, versions } of apps) {
     const service = cluster.services.get(cluster.serviceIdByName.get(name) ?? '')

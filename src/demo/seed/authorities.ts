@@ -1,8 +1,8 @@
-// The certificate authorities of the demo swarm, one after the other as it is rotated. Their keys are gone: they sign nothing.
+// The CA certificates that the demo swarm rotates through. Their private keys were discarded.
 
 export interface TlsInfo {
   readonly TrustRoot: string
-  /** Base64 of the DER, as the engine gives them. */
+  /** Base64-encoded DER, as Docker returns it. */
   readonly CertIssuerSubject: string
   readonly CertIssuerPublicKey: string
 }
@@ -48,9 +48,9 @@ const authorities: readonly TlsInfo[] = certificates.map(([certificate, publicKe
   CertIssuerPublicKey: publicKey,
 }))
 
-/** The authority after so many rotations; they come round again. */
+/** The CA after `round` rotations. The list wraps around. */
 export function authority(round: number): TlsInfo {
   const chosen = authorities[round % authorities.length]
-  if (chosen === undefined) throw new RangeError('a round is a whole number from 0')
+  if (chosen === undefined) throw new RangeError('round must be a non-negative integer')
   return chosen
 }

@@ -1,4 +1,4 @@
-// What has happened in the demo swarm before anybody looks: past events, and the traces that they left on its objects.
+// Seeds the demo swarm with past events and the matching changes to its objects.
 import type { DemoSecret, DemoService } from '../objects.ts'
 import { digestOf } from '../random.ts'
 import { faceOf } from '../swarm/announce.ts'
@@ -6,7 +6,7 @@ import type { Cluster } from '../swarm/cluster.ts'
 
 const minute = 60_000
 
-/** Minutes before the simulation begins; it is looked at some minutes later. */
+/** `ago` and `took` are in minutes. `ago` counts back from the start of the simulation's warm-up. */
 const rollouts = [
   { service: 'shop_web', ago: 15, took: 1, from: 'registry.example.com/shop/web:4.11.3' },
   { service: 'monitoring_grafana', ago: 290, took: 0.3, from: 'grafana/grafana:11.2.2' },
@@ -19,14 +19,13 @@ const made = [
 const labelled = { ago: 118 } as const
 const paused = { ago: 214, took: 9 } as const
 
-/** When the task of a slot must have been made to agree with this history, milliseconds since 1970; null where any time does. */
+/** The creation time, in epoch milliseconds, that the seeded history implies for a slot's task. Null if any time works. */
 export function madeBecauseOf(cluster: Cluster, service: string, slot: number): number | null {
   const rollout = rollouts.find((each) => each.service === service)
   if (rollout) return before(cluster, rollout.ago) + slot * 5_000
   return service === scaling.service && slot > scaling.from ? before(cluster, scaling.ago) + 500 : null
 }
 
-/** Tells it all in order of time; what is not in this swarm has no history. */
 const compression = 'http:\n  middlewares:\n    gzip:\n      compress: {}\n'
 
 export function seedHistory(cluster: Cluster): void {
@@ -88,13 +87,13 @@ type Tell = (
 function tellOfNodes(cluster: Cluster, tell: Tell): void {
   const last = cluster.nodeList.at(-1)
   if (last) {
-    // The engine says of a label only that the node was updated.
+    // For a label change, Docker only reports that the node was updated.
     last.UpdatedAt = cluster.clock.stamp(before(cluster, labelled.ago))
     tell(labelled.ago, 'node', 'update', last.ID, { name: last.Description.Hostname })
   }
   const from = before(cluster, paused.ago)
   const until = before(cluster, paused.ago - paused.took)
-  // A node that was paused has no task that began meanwhile.
+  // Pick a node that received no task while it was supposedly paused.
   const rested = cluster.nodeList.find(
     (node) =>
       node !== last &&
@@ -109,7 +108,7 @@ function tellOfNodes(cluster: Cluster, tell: Tell): void {
   tell(paused.ago - paused.took, 'node', 'update', rested.ID, change('active', 'pause'))
 }
 
-/** As an update leaves a service: its end, and the spec that a rollback goes back to. */
+/** Sets the update status and previous spec that a completed update leaves on a service. */
 function leaveRollout(
   cluster: Cluster,
   service: DemoService,

@@ -1,13 +1,13 @@
-// What earlier versions and builds have left on the demo's nodes: images, and the ended containers of their tasks.
+// Old images and stopped containers on the demo's nodes, left over from earlier versions and builds.
 import type { DemoNode } from '../objects.ts'
 import { digestOf, hash32 } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
 export interface DemoImage {
-  /** As in `nginx:1.27@sha256:…`; `nginx:1.27` for one that was built there, empty for what a build has left. */
+  /** `nginx:1.27@sha256:…` if pulled, `nginx:1.27` if built locally, or empty for a dangling image. */
   readonly name: string
   readonly id: string
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   readonly created: number
 }
 export interface LeftContainer {
@@ -18,7 +18,7 @@ export interface LeftContainer {
   readonly endedMs: number
 }
 
-/** Earlier tags of a service's image, and how many days ago the last task that used one ended; null where Swarm forgot it. */
+/** Earlier image tags per service, with the days since their last task stopped. Null if Swarm no longer has that task. */
 const earlier: Readonly<Record<string, ReadonlyArray<readonly [tag: string, days: number | null]>>> = {
   shop_web: [
     ['4.11.3', 0.01],
@@ -45,7 +45,6 @@ const dayMs = 24 * 3_600_000
 
 export const imageId = (name: string): string => digestOf(`image ${name}`)
 
-/** Of services that have a task on this node, or had one. */
 export function leftOn(
   cluster: Cluster,
   node: DemoNode,
@@ -86,6 +85,6 @@ export function leftOn(
   return { images, containers }
 }
 
-/** The demo's last node builds images, too. */
+/** The last node is the demo's build node. */
 export const buildsThere = (cluster: Cluster, node: DemoNode): boolean =>
   cluster.serviceIdByName.has('shop_web') && cluster.nodeList.at(-1)?.ID === node.ID

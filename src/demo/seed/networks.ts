@@ -1,4 +1,4 @@
-// The networks of the demo swarm: what every engine has, and one overlay a stack.
+// The demo swarm's networks: Docker's built-in networks and the overlay networks of each stack.
 import type { DemoNetwork } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
@@ -14,7 +14,7 @@ export function addEngineNetworks(cluster: Cluster): void {
   add({ Name: 'none', Scope: 'local', Driver: 'null' })
 }
 
-/** One overlay network for each stack, named as `docker stack deploy` does. `edge_public` may be joined by hand. */
+/** Names the network as `docker stack deploy` does. `edge_public` is attachable. */
 export function addStackNetwork(cluster: Cluster, stack: string, name: string, at: number): DemoNetwork {
   return addNetwork(cluster, {
     Created: cluster.clock.stamp(cluster.clock.now() - 30 * day),

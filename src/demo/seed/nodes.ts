@@ -1,4 +1,3 @@
-// The machines of the demo swarm.
 import type { DemoNode } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { authority } from './authorities.ts'
@@ -21,7 +20,7 @@ const plugins: ReadonlyArray<{ Type: string; Name: string }> = [
   ...['bridge', 'host', 'ipvlan', 'macvlan', 'null', 'overlay'].map((Name) => ({ Type: 'Network', Name })),
   { Type: 'Volume', Name: 'local' },
 ]
-/** `count` machines: up to three managers (the first one leads), the rest workers, in three zones. */
+/** Adds up to three managers, the first of which is the leader, and then workers, spread over three zones. */
 export function addNodes(
   cluster: Cluster,
   count: number,

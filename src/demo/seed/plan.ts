@@ -1,4 +1,4 @@
-// A service in a few words, and the Engine API's spec made of it.
+// Expands a compact service description into a Docker service spec.
 import { serviceSpec } from '../objects.ts'
 import type { ChangePolicy, PortConfig, ServiceSpec } from '../objects.ts'
 import { digestOf } from '../random.ts'
@@ -9,7 +9,7 @@ export interface ServicePlan {
   readonly image: string
   readonly replicas: number | 'global' | { readonly total: number; readonly concurrent: number }
   readonly networks?: readonly string[]
-  /** Networks of other stacks by their whole names, where this swarm has them. */
+  /** The full names of other stacks' networks. Networks that do not exist are skipped. */
   readonly joins?: readonly string[]
   readonly ports?: readonly PortConfig[]
   readonly constraints?: readonly string[]
@@ -32,7 +32,7 @@ export interface Names {
   config(name: string): string
 }
 
-/** `names` turns the names of networks, secrets and configs into the swarm's ids. */
+/** `names` resolves network, secret and config names to IDs. */
 export function specOf(plan: ServicePlan, names: Names): ServiceSpec {
   const { stack, replicas } = plan
   const labels = { 'com.docker.stack.image': plan.image, 'com.docker.stack.namespace': stack }

@@ -1,4 +1,4 @@
-// The dozen services that the demo swarm is known by: a shop, its logins, its edge, its monitoring and a nightly job.
+// The demo's twelve main services: a shop, authentication, an edge proxy, monitoring and a nightly job.
 import type { ServicePlan } from './plan.ts'
 
 const seconds = 1_000_000_000

@@ -1,4 +1,4 @@
-// More services than anyone names by hand, for measuring how an app copes with a big swarm.
+// Generates additional services for performance tests with a large swarm.
 import type { ServicePlan } from './plan.ts'
 
 const teams = ['orders', 'billing', 'catalog', 'media', 'search', 'mail', 'reports', 'stock', 'maps', 'chat']
@@ -13,7 +13,7 @@ const parts = [
   ['metrics', 'prom/statsd-exporter:v0.28.0'],
 ] as const
 
-/** Stacks of eight services; on average a little over ten replicas a service. */
+/** Eight services per stack, averaging just over ten replicas per service. */
 export function scalePlans(count: number): ServicePlan[] {
   return Array.from({ length: count }, (_, at): ServicePlan => {
     const stackNumber = Math.floor(at / parts.length)

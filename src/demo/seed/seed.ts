@@ -1,4 +1,4 @@
-// Fills a simulated swarm: machines, networks, secrets, services, and what has been running on them for a while.
+// Seeds a simulated swarm with nodes, networks, secrets, services and running tasks.
 import type { DemoSecret, DemoService } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { parseConstraints, satisfies } from '../swarm/constraints.ts'
@@ -23,11 +23,11 @@ export const habits: Habits = {
 
 const day = 86_400_000
 
-/** What every config of the demo holds. */
+/** The content of the demo's configs. */
 const configText =
   'global:\n  scrape_interval: 15s\n\nscrape_configs:\n  - job_name: nodes\n    dns_sd_configs:\n      - names: [tasks.node-exporter]\n        type: A\n        port: 9100\n'
 
-/** Services are there and their tasks run already, but for those of jobs and those that no node can take. */
+/** Tasks start out running, except for jobs and tasks that cannot be scheduled. */
 export function seedSwarm(
   cluster: Cluster,
   size: { nodes: number; services: number; hostname?: (number: number) => string },
@@ -81,7 +81,7 @@ function settle(cluster: Cluster, service: DemoService): void {
     const placement = placeTask(cluster, service, task)
     if ('node' in placement) settleTask(cluster, task, placement.node.ID, createdMs + 4000)
     else {
-      // The orchestrator makes it again, so that it goes through its states and says why it waits.
+      // The orchestrator re-creates the task, so that it becomes pending with a scheduling error.
       cluster.removeTask(task)
       return
     }

@@ -1,4 +1,4 @@
-// The events of services and nodes, with the attributes that the engine's daemon adds to them.
+// Emits service and node events with the same attributes as Docker.
 import type { DemoNode, DemoService } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
 
@@ -8,7 +8,7 @@ export interface ServiceFace {
   readonly update: string | null
 }
 
-/** What of a service its events report; taken before a change, to be compared after. */
+/** The fields that service events report. Capture them before a change and compare afterward. */
 export function faceOf(service: DemoService): ServiceFace {
   const { Mode, TaskTemplate } = service.Spec
   return {

@@ -1,4 +1,4 @@
-// A new swarm on the machine that left the one before: one manager, and nothing else.
+// Initializes an empty single-manager swarm after the node has left the previous swarm.
 import { addNetwork } from '../seed/networks.ts'
 import { authority } from '../seed/authorities.ts'
 import type { Cluster } from './cluster.ts'

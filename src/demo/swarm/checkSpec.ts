@@ -1,4 +1,4 @@
-// What swarmkit refuses in a service's spec, in its words; and what it fills in.
+// Validates a service spec with swarmkit's error messages, and applies swarmkit's defaults.
 import { Refusal, rpcRefusal } from '../refusal.ts'
 import type { DemoService, PortConfig, ServiceSpec } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
@@ -8,7 +8,7 @@ import { findNetwork } from './find.ts'
 const imageReference =
   /^(?:(?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?|\[[0-9a-fA-F:]+\])(?::\d+)?\/)?[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*(?:\/[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*)*(?::\w[\w.-]{0,127})?(?:@[A-Za-z][A-Za-z0-9]*:[0-9a-fA-F]{32,})?$/
 
-/** @throws Refusal as POST /services/create and /services/{id}/update answer it. */
+/** @throws DockerApiError like POST /services/create and /services/{id}/update */
 export function checkSpec(cluster: Cluster, spec: ServiceSpec, self: DemoService | null): void {
   if (spec.Name === '') throw rpcRefusal(400, 'InvalidArgument', 'name must be provided')
   if (!/^[a-zA-Z0-9](?:[-_.a-zA-Z0-9]*[a-zA-Z0-9])?$/.test(spec.Name))
@@ -36,7 +36,7 @@ export function checkSpec(cluster: Cluster, spec: ServiceSpec, self: DemoService
   checkPorts(cluster, spec, self)
 }
 
-/** Network names become ids, modes get their defaults; an untouched template stays the same object. */
+/** Resolves network names to IDs and applies defaults. An unchanged task template keeps its identity. */
 export function completeSpec(cluster: Cluster, spec: ServiceSpec, before: ServiceSpec | null): ServiceSpec {
   const withIds = (networks: ServiceSpec['Networks']): ServiceSpec['Networks'] =>
     networks?.map((network) => ({ ...network, Target: findNetwork(cluster, network.Target ?? '').Id }))
@@ -55,7 +55,7 @@ export function completeSpec(cluster: Cluster, spec: ServiceSpec, before: Servic
   }
 }
 
-/** Endpoint as the engine's allocator fills it: free published ports from 30000 on, one virtual address a network. */
+/** Like Docker's allocator, assigns free published ports from 30000 and one virtual IP per network. */
 export function endpointOf(
   cluster: Cluster,
   spec: ServiceSpec,
@@ -93,7 +93,7 @@ export function endpointOf(
   }
 }
 
-/** Clients write out or leave out what is empty as they like; to swarmkit that is the same. */
+/** Like swarmkit, treats empty and omitted fields as equal. */
 export function isSame(left: unknown, right: unknown): boolean {
   return JSON.stringify(bare(left)) === JSON.stringify(bare(right))
 }

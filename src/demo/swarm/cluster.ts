@@ -1,4 +1,4 @@
-// What the simulated swarm holds, indexed so that no answer has to walk all of it, and its event stream.
+// The simulated swarm's objects, indexed for fast lookups, and its event stream.
 import type { Clock } from '../clock.ts'
 import type { DemoNetwork, DemoNode, DemoSecret, DemoService, DemoTask, TaskState } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
@@ -14,14 +14,14 @@ export interface SwarmEvent {
   readonly timeNano: number
 }
 
-/** What the tasks that have not ended ask of a node. */
+/** The total reservations of a node's active tasks. */
 export interface NodeLoad {
   readonly nanoCpus: number
   readonly memoryBytes: number
   readonly tasks: number
 }
 
-/** The engine replays no more than this many. */
+/** Docker's limit for replayed events. */
 const rememberedEvents = 256
 
 export class Cluster {
@@ -37,11 +37,11 @@ export class Cluster {
   readonly secrets = new Map<string, DemoSecret>()
   readonly configs = new Map<string, DemoSecret>()
   readonly events: SwarmEvent[] = []
-  /** Ids of nodes whose firewall was opened by hand. */
+  /** The IDs of nodes whose firewall port the user has opened. */
   readonly openPorts = new Set<string>()
   /** Tasks that wait for a node. */
   readonly pending = new Set<DemoTask>()
-  /** Called after each change of a task's state. Filled in by whoever runs the swarm. */
+  /** Called after each task state change. The orchestrator sets this. */
   onTaskChange: (task: DemoTask) => void = () => {}
   readonly #byService = new Map<string, Set<DemoTask>>()
   readonly #byNode = new Map<string, Set<DemoTask>>()
@@ -60,7 +60,7 @@ export class Cluster {
     return this.#nodes
   }
 
-  /** The same nodes by number, for whoever starts in the middle. */
+  /** The nodes as an array, for access by index. */
   get nodeList(): readonly DemoNode[] {
     return this.#nodeList
   }
@@ -75,7 +75,7 @@ export class Cluster {
     this.#nodeList = [...this.#nodes.values()]
   }
 
-  /** The next value of the raft index: every change has its own. */
+  /** Every change gets a new Raft index. */
   nextIndex(): number {
     this.#index += 1
     return this.#index
@@ -99,7 +99,7 @@ export class Cluster {
     return this.#byNode.get(nodeId) ?? nothing
   }
 
-  /** Kept up to date with each task, because the scheduler asks for it at every placement. */
+  /** Maintained incrementally, because the scheduler reads it for every placement. */
   loadOf(nodeId: string): NodeLoad {
     return this.#loads.get(nodeId) ?? idle
   }
@@ -115,12 +115,12 @@ export class Cluster {
     })
   }
 
-  /** All attempts at one replica, oldest first. */
+  /** All tasks of one slot, oldest first. */
   attempts(serviceId: string, slotKey: string): readonly DemoTask[] {
     return this.#bySlot.get(`${serviceId}/${slotKey}`) ?? []
   }
 
-  /** The attempts at one replica that are meant to run. */
+  /** The tasks of one slot that should be running. */
   wanted(serviceId: string, slotKey: string): readonly DemoTask[] {
     return this.attempts(serviceId, slotKey).filter(isWanted)
   }
@@ -158,7 +158,7 @@ export class Cluster {
     else this.#bySlot.delete(key)
   }
 
-  /** `now`, milliseconds since 1970, is another time for what happened before the simulation began. */
+  /** Pass `now`, in epoch milliseconds, to backdate an event. */
   emit(
     type: string,
     action: string,
@@ -188,7 +188,7 @@ export class Cluster {
 const nothing: ReadonlySet<DemoTask> = new Set()
 const idle: NodeLoad = { nanoCpus: 0, memoryBytes: 0, tasks: 0 }
 
-/** Meant to run or to complete, whatever it does at present. */
+/** Whether the task should run or complete, regardless of its current state. */
 export function isWanted(task: DemoTask): boolean {
   return !isPastRunning(task.desired) || (task.desired === 'complete' && !isPastRunning(task.state))
 }

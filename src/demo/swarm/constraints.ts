@@ -10,9 +10,7 @@ export interface Constraint {
 
 const known = new Map<string, readonly Constraint[]>()
 
-/**
- * @throws Refusal with swarmkit's words where one cannot be read.
- */
+/** @throws DockerApiError with swarmkit's message for an invalid constraint */
 export function parseConstraints(texts: readonly string[] | null | undefined): readonly Constraint[] {
   if (!texts || texts.length === 0) return []
   const key = texts.join('\n')
@@ -43,7 +41,7 @@ function parse(text: string): Constraint {
   return { key, equal: operator === '==', value }
 }
 
-/** undefined: no such property, so that nothing matches; an absent label is an empty text. */
+/** Undefined for an unknown key, which never matches. A missing label is an empty string. */
 function valueOf(node: DemoNode, key: string): string | undefined {
   const lower = key.toLowerCase()
   if (lower === 'node.id') return node.ID

@@ -1,4 +1,4 @@
-// One object by what the caller calls it: full id, name, or the beginning of an id, as the engine resolves it.
+// Finds an object by full ID, name or ID prefix, as Docker does.
 import { Refusal } from '../refusal.ts'
 import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../objects.ts'
 import type { Cluster } from './cluster.ts'

@@ -4,7 +4,7 @@ import { isSame } from './checkSpec.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'
 
-/** What it is made of or its ports differ; another placement alone matters only where its node does not fit any more. */
+/** True if the task template or ports changed. A placement change counts only if the task's node no longer qualifies. */
 export function isDirty(cluster: Cluster, { Spec }: DemoService, task: DemoTask): boolean {
   if (!isSame(task.endpoint, Spec.EndpointSpec)) return true
   if (task.spec === Spec.TaskTemplate) return false

@@ -1,4 +1,4 @@
-// Services that run to completion: so many completions in all, or once on each node.
+// Reconciles replicated and global jobs.
 import type { DemoService, DemoTask } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
@@ -39,7 +39,7 @@ export function reconcileGlobalJob(cluster: Cluster, service: DemoService): void
   }
 }
 
-/** The tasks of the present run; those of earlier runs go. */
+/** Returns the tasks of the current iteration and removes those of earlier iterations. */
 function current(cluster: Cluster, service: DemoService): { iteration: number; present: DemoTask[] } {
   const iteration = service.JobStatus?.JobIteration.Index ?? 0
   const present: DemoTask[] = []

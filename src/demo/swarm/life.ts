@@ -1,18 +1,17 @@
-// What happens in the simulated swarm while nobody touches it: a process dies, a health check fails, a job runs again.
+// Random events in the simulated swarm: crashes, failed health checks and job runs.
 import type { DemoTask } from '../objects.ts'
 import { isWanted } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
 import { failTask } from './lifecycle.ts'
 import type { Orchestrator } from './orchestrator.ts'
 
-/** Names of services that fall over more often than others, and the exit code they leave. */
+/** The names of the affected services. `crashes` maps each name to its exit code. */
 export interface Habits {
   readonly crashes: ReadonlyMap<string, number>
   readonly unhealthy: readonly string[]
   readonly repeats: readonly string[]
 }
 
-/** Goes on for as long as the clock does. */
 export function liveOn(cluster: Cluster, orchestrator: Orchestrator, habits: Habits): void {
   const { random, clock } = cluster
   const every = (low: number, high: number, happen: () => void): void => {

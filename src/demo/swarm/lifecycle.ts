@@ -1,11 +1,11 @@
-// The life of one task, from new to its end, as the engine reports it: states, messages, errors and how long each takes.
+// Simulates a task's lifecycle with Docker's states, messages, errors and typical durations.
 import { RUN_ONCE_LABEL } from '../../shared/model/service.ts'
 import type { DemoService, DemoTask, TaskState } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
 import { placeTask, whyNotOn } from './schedule.ts'
 
-/** Swarm's TaskHistoryRetentionLimit: attempts kept for one replica, the present one included. */
+/** Swarm's TaskHistoryRetentionLimit: the tasks retained per slot, including the current task. */
 const keptAttempts = 5
 
 export interface TaskPlace {
@@ -14,11 +14,11 @@ export interface TaskPlace {
   readonly nodeId: string | null
   readonly desired: TaskState
   readonly jobIteration?: number
-  /** Milliseconds since 1970, for a task that is older than the program. */
+  /** Backdates the task, in epoch milliseconds. */
   readonly createdMs?: number
 }
 
-/** A new task of the service as it is now. `startTask` sets it going. */
+/** Creates a task from the service's current spec. Call `startTask` to run it. */
 export function createTask(cluster: Cluster, service: DemoService, place: TaskPlace): DemoTask {
   const now = place.createdMs ?? cluster.clock.now()
   const stamp = cluster.clock.stamp(now)
@@ -60,7 +60,7 @@ export function startTask(cluster: Cluster, task: DemoTask): void {
   })
 }
 
-/** Running since `startedMs` without having gone through the steps: how a swarm looks that was there before. */
+/** Skips the lifecycle and marks the task as running since `startedMs`. Used for seeding. */
 export function settleTask(cluster: Cluster, task: DemoTask, nodeId: string, startedMs: number): void {
   if (task.nodeId === null) cluster.assignTask(task, nodeId)
   cluster.setState(task, 'running')
@@ -72,7 +72,7 @@ export function settleTask(cluster: Cluster, task: DemoTask, nodeId: string, sta
   task.pid = cluster.random.between(1000, 400_000)
 }
 
-/** Asks a task to end. With `remove` it is also forgotten, as after scaling down or removing its service. */
+/** With `remove`, the task is also deleted, as after scaling down or removing its service. */
 export function stopTask(cluster: Cluster, task: DemoTask, desired: 'shutdown' | 'remove'): void {
   if (task.desired === 'remove') return
   task.desired = desired
@@ -91,7 +91,7 @@ export function stopTask(cluster: Cluster, task: DemoTask, desired: 'shutdown' |
   else after(cluster, task, 150, 900, end)
 }
 
-/** A replacement waits in `ready` until it may run; this lets it. */
+/** Starts a replacement task that was held in the `ready` state. */
 export function letRun(cluster: Cluster, task: DemoTask): void {
   if (task.desired !== 'ready') return
   task.desired = 'running'
@@ -99,7 +99,6 @@ export function letRun(cluster: Cluster, task: DemoTask): void {
   if (task.state === 'ready') after(cluster, task, 20, 60, () => launch(cluster, task))
 }
 
-/** Ends a task against its will. */
 export function failTask(cluster: Cluster, task: DemoTask, exitCode: number, err: string): void {
   cluster.clock.cancel(task.alarm)
   task.exitCode = exitCode
@@ -111,7 +110,7 @@ export function rejectTask(cluster: Cluster, task: DemoTask, message: string, er
   set(cluster, task, 'rejected', message, err)
 }
 
-/** A node became free or fit: the waiting ones try again. */
+/** Reschedules pending tasks. Call this when a node may have become eligible. */
 export function retryPending(cluster: Cluster): void {
   for (const task of cluster.pending) {
     if (!task.alarm?.run) after(cluster, task, 50, 150, () => findNode(cluster, task))

@@ -1,5 +1,5 @@
-// What the simulated containers and machines use: counters that only grow, as a kernel keeps them, and levels. What a
-// container uses follows from the time alone, so that every reader sees the same.
+// Simulated resource usage of containers and nodes, as kernel-style counters and gauges. Container usage is a function of
+// time, so all clients see the same values.
 import type { DemoNode, DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
 import type { Cluster } from './cluster.ts'
@@ -10,7 +10,7 @@ const gib = 1024 ** 3
 export interface ContainerLoad {
   readonly taskId: string
   readonly cpuSeconds: number
-  /** Periods of 100 ms in which it ran, and those in which its CPU limit held it back. */
+  /** The number of 100 ms CFS periods, in total and throttled by the CPU limit. */
   readonly periods: number
   readonly throttledPeriods: number
   readonly memoryUsed: number
@@ -22,7 +22,7 @@ export interface ContainerLoad {
 }
 
 export interface MachineLoad {
-  /** Seconds that each core worked since the start. */
+  /** The cumulative busy time of each core. */
   readonly coreSeconds: readonly number[]
   readonly load: readonly [number, number, number]
   readonly memoryUsed: number
@@ -33,18 +33,18 @@ export interface MachineLoad {
   readonly diskTotal: number
   readonly networkReceived: number
   readonly networkSent: number
-  /** Percent of the last 10 s. */
+  /** Pressure stall percentages over the last 10 s. */
   readonly pressure: { readonly cpu: number; readonly memory: number; readonly io: number }
   readonly uptimeSeconds: number
 }
 
-/** Something that swings about 1 and is never negative, and what it adds up to. */
+/** A non-negative function that oscillates around 1. `sum` is its integral. */
 interface Swing {
   at(seconds: number): number
   sum(from: number, to: number): number
 }
 
-/** Seconds a turn, and how much of the whole it moves. */
+/** Each entry is a period in seconds and an amplitude. */
 const slow = [
   [1260, 0.22],
   [290, 0.17],
@@ -53,10 +53,10 @@ const quick = [
   [53, 0.16],
   [17, 0.12],
 ] as const
-/** Most is done in the afternoon, UTC. */
+/** Peaks in the afternoon, UTC. */
 const daily = { turn: 86_400, share: 0.28, shift: 3.6 }
 
-/** Tasks of one service rise and fall together, as their visitors do; each has its own unrest on top. */
+/** The tasks of a service share the slow waves, like real traffic. Each task adds its own fast noise. */
 function swingOf(together: string, own: string): Swing {
   const waves = [
     daily,
@@ -80,7 +80,7 @@ function swingOf(together: string, own: string): Swing {
 
 const shiftOf = (text: string, salt: number): number => (hash32(text, salt) / 2 ** 32) * 2 * Math.PI
 
-/** Cores that a task of these uses on average, MiB in use, and KiB a second over its network. */
+/** Average usage per task: CPU cores, memory in MiB, and network traffic in KiB/s. */
 const known: Readonly<Record<string, readonly [cores: number, mib: number, kib: number]>> = {
   shop_web: [0.34, 118, 420],
   shop_api: [0.62, 286, 260],
@@ -105,7 +105,7 @@ function habitOf(name: string): readonly [number, number, number] {
 
 interface Demand {
   readonly cores: number
-  /** How far from its usual it is just now. */
+  /** Scales the average usage over time. */
   readonly swing: Swing
   readonly kib: number
   readonly mib: number
@@ -129,12 +129,12 @@ function demandOf(name: string, task: DemoTask): Demand {
 const nameOf = (cluster: Cluster, { serviceId }: DemoTask): string =>
   cluster.services.get(serviceId)?.Spec.Name ?? serviceId
 
-/** @param at seconds since 1970; also before this very task began: there was one like it */
+/** @param at Unix seconds. Times before the task started represent its predecessor. */
 function memoryAt(name: string, task: DemoTask, at: number): number {
   const { swing, mib: usual } = demandOf(name, task)
   const limit = task.spec.Resources?.Limits?.MemoryBytes ?? 0
   const age = at - (task.startedMs ?? at * 1000) / 1000
-  // It grows until it crashes, again and again.
+  // shop_checkout simulates a memory leak that repeatedly ends in a crash.
   const cycle = ((age % 200) + 200) % 200
   const leaked = name === 'shop_checkout' && limit > 0 ? (0.5 + cycle / 420) * limit : null
   const begun = age < 0 ? 1 : 1 - 0.4 * Math.exp(-age / 40)
@@ -164,7 +164,7 @@ export function containerLoad(cluster: Cluster, task: DemoTask): ContainerLoad {
   }
 }
 
-/** A machine's counters go on while its containers come and go: they add up from one reading to the next. */
+/** Node counters outlive containers, so they are accumulated between samples. */
 interface Counted {
   at: number
   readonly coreSeconds: number[]
@@ -176,21 +176,20 @@ const counted = new WeakMap<DemoNode, Counted>()
 interface MachineNow {
   readonly cores: number
   readonly busyCores: number
-  /** Share of all cores. */
+  /** The fraction of total CPU capacity in use. */
   readonly busy: number
   readonly beside: number
-  /** Received a second. */
+  /** Bytes received per second. */
   readonly bytes: number
   readonly memoryUsed: number
   readonly diskUsed: number
   readonly diskTotal: number
 }
 
-/** What a task uses at a time, in seconds since 1970. */
 interface Use {
   readonly cores: number
   readonly memory: number
-  /** Received a second. */
+  /** Bytes received per second. */
   readonly bytes: number
 }
 
@@ -200,7 +199,7 @@ function taskAt(name: string, task: DemoTask, at: number): Use {
   return { cores: cores * high, memory: memoryAt(name, task, at), bytes: kib * 1024 * high }
 }
 
-/** All that its tasks use, and what runs beside them. */
+/** The usage of a node's tasks plus system overhead. `at` is in Unix seconds. */
 function machineAt(node: DemoNode, uses: readonly Use[], at: number): MachineNow {
   const { NanoCPUs, MemoryBytes } = node.Description.Resources
   const cores = Math.max(1, Math.round(NanoCPUs / 1e9))
@@ -255,22 +254,22 @@ export function machineLoad(cluster: Cluster, node: DemoNode, running: readonly 
   }
 }
 
-/** What a recorder would have kept of this swarm in the last month, had it run. */
+/** Simulated metrics history for the last month. */
 export interface Past {
-  /** Milliseconds since 1970. */
+  /** Epoch milliseconds. */
   readonly spans: ReadonlyArray<{ readonly from: number; readonly to: number }>
   readonly lines: ReadonlyArray<{
     readonly kind: 'node' | 'service' | 'task'
     readonly name: string
-    /** The stack of a service, the service of a task. */
+    /** A service's stack, or a task's service. */
     readonly owner: string
     readonly nodeId: string
-    /** For each span: CPU in percent, memory, and of nodes and services bytes in and out; of nodes the used disk. */
+    /** Per span: CPU percent and memory, then bytes in and out for nodes and services, then used disk for nodes. */
     readonly values: ReadonlyArray<readonly number[]>
   }>
 }
 
-/** Bigger swarms are for measuring, not for looking at. */
+/** Larger swarms are only used for benchmarks and get no history. */
 const mostTasks = 300
 
 export function pastOf(cluster: Cluster): Past {
@@ -320,7 +319,7 @@ export function pastOf(cluster: Cluster): Past {
     const values = all.map(({ cores, memory }) => [Math.round(cores * 100), memory])
     return { kind: 'task', name: `${service}.${place}`, owner: service, nodeId: task.nodeId ?? '', values }
   })
-  // Jobs and others that do not run now have none.
+  // Omit services without running tasks, such as finished jobs.
   return { spans, lines: [...nodes, ...services.filter(({ values }) => values[0]?.[1] !== 0), ...tasks] }
 }
 

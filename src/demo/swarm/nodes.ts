@@ -26,7 +26,7 @@ export function updateNode(
   orchestrator.nodeChanged(node)
 }
 
-/** The managers hear nothing more of a node that has left. */
+/** The managers see a node that has left as a heartbeat failure. */
 export function nodeLeft(cluster: Cluster, node: DemoNode): void {
   node.Status = { ...node.Status, State: 'down', Message: 'heartbeat failure' }
   cluster.touch(node)
@@ -34,7 +34,7 @@ export function nodeLeft(cluster: Cluster, node: DemoNode): void {
   cluster.emit('node', 'update', node.ID, { name, 'state.new': 'down', 'state.old': 'ready' })
 }
 
-/** DELETE /nodes/{id}: only a worker, and by force unless it has left. */
+/** DELETE /nodes/{id}. Only workers can be removed, and a node that is not down requires `force`. */
 export function removeNode(cluster: Cluster, node: DemoNode, force: boolean): void {
   checkNodeRemoval(node, force)
   cluster.removeNode(node.ID)
@@ -61,7 +61,7 @@ export function checkNodeRemoval(
     throw rpcRefusal(400, 'FailedPrecondition', `node ${node.ID} is not down and can't be removed`)
 }
 
-/** Raft membership follows the role a moment later; a leader that goes leaves the lead to another. */
+/** Raft membership changes shortly after the role. If the leader is demoted, another manager takes over. */
 function settleRole(cluster: Cluster, node: DemoNode): void {
   const before = faceOf(node)
   if (node.Spec.Role === 'manager') {

@@ -1,4 +1,4 @@
-// Keeps what runs in step with what is asked: replicas, one task a node, jobs, restarts, updates, drained nodes.
+// Reconciles tasks with the desired state: replicas, global services, jobs, restarts, updates and drained nodes.
 import type { DemoNode, DemoService, DemoTask } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import { announceService, faceOf } from './announce.ts'
@@ -24,7 +24,7 @@ export class Orchestrator {
     cluster.onTaskChange = (task) => this.#taskChanged(task)
   }
 
-  /** After a service was created or its spec changed. `rollback`: it was put back to its previous spec. */
+  /** Call after a service is created or updated. `rollback` means that its previous spec was restored. */
   serviceChanged(service: DemoService, kind: 'update' | 'rollback' = 'update'): void {
     this.#rollouts.get(service.ID)?.cancel()
     this.#rollouts.delete(service.ID)
@@ -52,13 +52,13 @@ export class Orchestrator {
   }
 
   nodeChanged(node: DemoNode): void {
-    // A copy: what is rejected is replaced, at times on this very node.
+    // Iterate over a copy, because a rejected task may be replaced on the same node.
     const present = Array.from(this.#cluster.tasksOn(node.ID))
     for (const task of present) {
       const service = this.#cluster.services.get(task.serviceId)
       if (!service || !isWanted(task) || isPastRunning(task.state)) continue
       if (node.Spec.Availability === 'drain') {
-        // As in swarmkit, jobs take no notice.
+        // As in swarmkit, draining does not affect jobs.
         if (task.jobIteration === null) this.#moveAway(service, task)
       } else if (!satisfies(node, parseConstraints(task.spec.Placement?.Constraints)))
         rejectTask(
@@ -146,7 +146,7 @@ export class Orchestrator {
         this.#cluster.clock.after(delayMs, again)
       return
     }
-    // What died while it only got ready had not waited out its delay: its successor waits from the start.
+    // A task that failed while preparing did not wait out the restart delay, so its replacement waits before preparing.
     const wasWaiting = task.desired === 'ready'
     stopTask(this.#cluster, task, 'shutdown')
     const condition = policy?.Condition ?? 'any'

@@ -1,4 +1,4 @@
-// What a task prints. A line is computed from the task and its number, so that nothing has to be kept.
+// Generates task logs. Each line is derived from the task and the line number, so nothing is stored.
 import type { DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
 import type { Voice } from './voices.ts'
@@ -6,7 +6,7 @@ import { speak } from './voices.ts'
 
 export interface OutputLine {
   readonly atMs: number
-  /** The last six digits of the time stamp. */
+  /** The last six digits of the timestamp. */
   readonly nanos: number
   readonly stream: 'stdout' | 'stderr'
   readonly text: string
@@ -21,7 +21,7 @@ const intervals: Readonly<Record<Voice, number>> = {
   job: 800,
   plain: 4000,
 }
-/** What the log driver keeps of one container. */
+/** Simulates the log driver's retention limit. */
 const keptLines = 2000
 
 /** The lines of one task printed after `sinceMs` and up to `untilMs`, oldest first; at most the last `tail`. */

@@ -1,4 +1,4 @@
-// One rolling update or rollback of a service: replaces slot by slot, watches for failures, and says how it ended.
+// A rolling update or rollback. It replaces tasks slot by slot, monitors failures and reports the outcome.
 import type { DemoService, DemoTask } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
@@ -118,7 +118,7 @@ export class Rollout {
     this.#releaseReplacements()
   }
 
-  /** Stop-first: the new one may run once all old ones of its slot have ended. */
+  /** With stop-first, a new task may start once all old tasks in its slot have stopped. */
   #releaseReplacements(): void {
     for (const { olds, task } of this.#underWay.values())
       if (olds.every((old) => isPastRunning(old.state))) letRun(this.#cluster, task)

@@ -1,4 +1,4 @@
-// Where a task may run: swarmkit's filters in their order, with its words where none passes.
+// Task placement with swarmkit's filters, in the same order and with the same error messages.
 import type { DemoNode, DemoService, DemoTask, PortConfig } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
@@ -8,11 +8,11 @@ import { parseConstraints, satisfies } from './constraints.ts'
 type Filter = 'ready' | 'resources' | 'constraints' | 'hostPort' | 'maxReplicas'
 export type Placement = { readonly node: DemoNode } | { readonly why: string }
 
-/** In a big swarm the better of two spreads tasks nearly as evenly as the best of all; a real scheduler keeps a tree of nodes. */
+/** In a large swarm, picking the better of two nodes spreads tasks almost as evenly as comparing all, and is much faster. */
 const smallSwarm = { nodes: 100, tasks: 1000 } as const
 const enoughCandidates = 2
 
-/** The node with the fewest tasks of this service, then the fewest at all. Ties go round. */
+/** Prefers the node with the fewest tasks of this service, then the fewest tasks overall. Ties are broken randomly. */
 export function placeTask(cluster: Cluster, service: DemoService, task: DemoTask): Placement {
   const nodes = cluster.nodeList
   const refused = new Map<Filter, number>()
@@ -40,7 +40,7 @@ export function placeTask(cluster: Cluster, service: DemoService, task: DemoTask
   return best ? { node: best.node } : { why: explain(refused) }
 }
 
-/** A global service's task has its node already; null where it may stay there, else the reason. */
+/** Checks the preassigned node of a global task. Returns the scheduling error, or null if the task fits. */
 export function whyNotOn(
   cluster: Cluster,
   node: DemoNode,
@@ -59,7 +59,7 @@ interface Load {
   readonly hostPorts: ReadonlySet<string>
 }
 
-/** What the node carries without this task. */
+/** The node's load, excluding this task. */
 function loadOf(cluster: Cluster, node: DemoNode, service: DemoService, task: DemoTask): Load {
   const { nanoCpus, memoryBytes, tasks } = cluster.loadOf(node.ID)
   const isCounted = task.nodeId === node.ID && !isPastRunning(task.state)

@@ -14,7 +14,7 @@ export function createService(cluster: Cluster, orchestrator: Orchestrator, give
   return service
 }
 
-/** Only the object: nothing runs yet. `createdMs` lets a service be older than the program. */
+/** Adds the service without starting tasks. `createdMs` backdates it. */
 export function addService(
   cluster: Cluster,
   given: ServiceSpec,
@@ -38,8 +38,8 @@ export function addService(
 }
 
 /**
- * POST /services/{id}/update. `version` is the one the spec was read at; `rollback` `previous` ignores the given spec.
- * @throws Refusal 500 "update out of sequence" where somebody else was quicker.
+ * POST /services/{id}/update. Pass `previous` instead of a spec to roll back.
+ * @throws DockerApiError 500 "update out of sequence" if `version` is stale
  */
 export function updateService(
   cluster: Cluster,
@@ -86,7 +86,7 @@ export function removeService(cluster: Cluster, orchestrator: Orchestrator, serv
   orchestrator.serviceRemoved(service)
 }
 
-/** The query's version as the engine reads it. */
+/** Parses the `version` query parameter as Docker does. */
 export function versionOf(
   text: string | null,
   kind: 'service' | 'node' | 'swarm' | 'secret' | 'config',

@@ -1,5 +1,4 @@
-// The swarm as an object of its own: its spec, its join tokens, its unlock key, its root CA; and whether this engine has
-// left it.
+// The swarm object: its spec, join tokens, unlock key and root CA, and whether this engine has left it.
 import { z } from 'zod'
 import { authority, type TlsInfo } from '../seed/authorities.ts'
 import { digestOf } from '../random.ts'
@@ -30,12 +29,12 @@ export interface DemoSwarm {
   readonly createdAt: string
   updatedAt: string
   spec: SwarmSpec
-  /** What nodes trust, and what signs: they differ while the root is rotated. */
+  /** The trust root and the issuer differ during a root rotation. */
   tls: TlsInfo
   rotating: boolean
-  /** How often each was rotated. */
+  /** Rotation counts. */
   readonly rounds: { worker: number; manager: number; unlockKey: number; root: number }
-  /** This engine is in no swarm any more. */
+  /** Whether this engine has left the swarm. */
   left: boolean
 }
 
@@ -70,7 +69,7 @@ export function newSwarm(id: string, createdAt: string, version: number): DemoSw
   }
 }
 
-/** They name the root: so both change with it. */
+/** Tokens contain a digest of the root CA, so both change when it is rotated. */
 export function joinTokens({ id, rounds, tls }: DemoSwarm): { Worker: string; Manager: string } {
   const root = base36(tls.TrustRoot, 50)
   const token = (role: 'worker' | 'manager'): string =>
@@ -78,7 +77,7 @@ export function joinTokens({ id, rounds, tls }: DemoSwarm): { Worker: string; Ma
   return { Worker: token('worker'), Manager: token('manager') }
 }
 
-/** Empty where autolock is off. */
+/** Empty if autolock is off. */
 export function unlockKeyOf({ id, spec, rounds }: DemoSwarm): string {
   if (spec.EncryptionConfig?.AutoLockManagers !== true) return ''
   const bytes = Buffer.from(digestOf(`${id} ${rounds.unlockKey}`).slice('sha256:'.length), 'hex')

@@ -1,4 +1,4 @@
-// Changing the swarm as such: its spec, its tokens and keys, and its root CA, which every node takes over in turn.
+// Updates the swarm spec and rotates its tokens, unlock key and root CA.
 import { Refusal, rpcRefusal } from '../refusal.ts'
 import { authority } from '../seed/authorities.ts'
 import type { Cluster } from './cluster.ts'
@@ -10,11 +10,11 @@ export interface Rotations {
   readonly unlockKey: boolean
 }
 
-/** One node after the other gets its new certificate; milliseconds. */
+/** The timing, in milliseconds, of node-by-node certificate renewal. */
 const renewal = { first: 800, each: 400, most: 8000, settle: 900 }
 const hour = 3600e9
 
-/** POST /swarm/update. @throws Refusal 500 "update out of sequence" where somebody else was quicker */
+/** POST /swarm/update. @throws DockerApiError 500 "update out of sequence" if `version` is stale */
 export function updateSwarm(cluster: Cluster, version: number, given: SwarmSpec, rotations: Rotations): void {
   const { swarm } = cluster
   check(given)
@@ -38,7 +38,7 @@ function check({ CAConfig }: SwarmSpec): void {
     if (!['cfssl', ''].includes(Protocol)) throw new Refusal(400, `invalid protocol: "${Protocol}"`)
 }
 
-/** The engine fills in its own root where an external CA comes without one. */
+/** Docker fills in the swarm's root certificate for an external CA that has none. */
 function withRoots(spec: SwarmSpec, root: string): SwarmSpec {
   const externals = spec.CAConfig?.ExternalCAs
   if (!externals || externals.length === 0) return spec
@@ -46,7 +46,7 @@ function withRoots(spec: SwarmSpec, root: string): SwarmSpec {
   return { ...spec, CAConfig: { ...spec.CAConfig, ExternalCAs: filled } }
 }
 
-/** The new root signs at once; it is trusted, and the old one no longer, when every node has a certificate of it. */
+/** The new root signs immediately. It replaces the old trust root once every node has a new certificate. */
 function rotateRoot(cluster: Cluster): void {
   const { swarm, clock } = cluster
   swarm.rounds.root += 1

@@ -1,11 +1,11 @@
-// The words of what runs in the demo swarm: a web server, a program that logs JSON, a database, a proxy, a job.
+// Log line generators for the demo's services: web server, JSON API, database, proxy and job.
 
 export type Voice = 'web' | 'api' | 'database' | 'proxy' | 'job' | 'plain'
 
 export interface Moment {
   /** 0 is the first line of the process. */
   readonly number: number
-  /** A number that stays the same for this line. */
+  /** A pseudorandom number that is stable for this line. */
   readonly chance: number
   readonly time: string
   readonly client: string

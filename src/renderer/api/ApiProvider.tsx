@@ -1,4 +1,3 @@
-// Hands the live api to the pages.
 import { QueryClientProvider } from '@tanstack/react-query'
 import { createContext, useContext, type ReactNode } from 'react'
 import type { Client } from '../../shared/contract/index.ts'
@@ -15,10 +14,9 @@ export function ApiProvider({ api, children }: { readonly api: LiveApi; readonly
   )
 }
 
-/** The live api of the page. */
 export function useApi(): LiveApi {
   const api = useContext(ApiContext)
-  if (!api) throw new AppError('internal', 'A part of the page was drawn outside ApiProvider.')
+  if (!api) throw new AppError('internal', 'useApi must be used inside ApiProvider.')
   return api
 }
 

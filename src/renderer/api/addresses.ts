@@ -1,9 +1,8 @@
-// The address of every page, so that links are written in one place. Services and stacks by name, nodes by id, because
-// hostnames may repeat.
+// URL builders for every page. Services and stacks are identified by name, and nodes by ID because hostnames are not unique.
 export const address = {
   welcome: '/',
   settings: '/settings',
-  /** Without a page: the one that its state asks for. */
+  /** Without `page`, the setup's state determines the page. */
   setup: (setupId: string, page?: 'machines' | 'check') =>
     `/setup/${encodeURIComponent(setupId)}${page === undefined ? '' : `/${page}`}`,
   overview: (connectionId: string) => of(connectionId, 'overview'),
@@ -19,36 +18,33 @@ export const address = {
   newService: (connectionId: string) => of(connectionId, 'services', 'new'),
   service: (connectionId: string, service: string, tab?: string) =>
     tab === undefined ? of(connectionId, 'services', service) : of(connectionId, 'services', service, tab),
-  /** @param at when the change to show happened, milliseconds since 1970 */
+  /** @param at the time of the change to show, in epoch milliseconds */
   serviceHistory: (connectionId: string, service: string, at: number) =>
     `${of(connectionId, 'services', service, 'history')}?at=${at}`,
-  /** By slot or, of a global service, by the id of its node: the present task there; by its own id: that very one. */
+  /** `task` is a task ID, or a slot number (a node ID for global services) to show that slot's current task. */
   task: (connectionId: string, service: string, task: string, tab?: string) =>
     of(connectionId, 'services', service, 'tasks', task, ...(tab === undefined ? [] : [tab])),
   editService: (connectionId: string, service: string) => of(connectionId, 'services', service, 'edit'),
-  /** Of several services together, by name. */
+  /** The combined logs of several services. */
   logs: (connectionId: string, services: readonly string[]) =>
     `${of(connectionId, 'logs')}?${new URLSearchParams(services.map((name) => ['service', name])).toString()}`,
   stacks: (connectionId: string) => of(connectionId, 'stacks'),
   stack: (connectionId: string, stack: string) => of(connectionId, 'stacks', stack),
   stackLogs: (connectionId: string, stack: string) => of(connectionId, 'stacks', stack, 'logs'),
   stackMetrics: (connectionId: string, stack: string) => of(connectionId, 'stacks', stack, 'metrics'),
-  /** What was deployed of it before. */
   stackHistory: (connectionId: string, stack: string) => of(connectionId, 'stacks', stack, 'history'),
-  /** A new stack, from nothing, a template, files or Git. */
   newStack: (connectionId: string) => of(connectionId, 'stacks', '+new'),
-  /** Programs that a new stack can begin with; with the key of one, that one is chosen. */
+  /** The template catalog, optionally with a template selected. */
   templates: (connectionId: string, template?: string) =>
     `${of(connectionId, 'stacks', '+templates')}${template === undefined ? '' : `?template=${encodeURIComponent(template)}`}`,
   /** A new stack, with the repository filled in. */
   stackFromGit: (connectionId: string, place: { url: string; ref: string; path: string }) =>
     `${of(connectionId, 'stacks', '+new')}?${new URLSearchParams({ ...place }).toString()}`,
-  /** The plan that leads back to a revision, by its id. */
+  /** The deploy plan for restoring the revision with this ID. */
   restoreStack: (connectionId: string, stack: string, revision: string) =>
     of(connectionId, 'stacks', stack, 'history', revision),
-  /** The editor of a stack that is there. */
   editStack: (connectionId: string, stack: string) => of(connectionId, 'stacks', stack, 'edit'),
-  /** The plan of the newest commit of its repository. @param prunes shows what it would remove */
+  /** The deploy plan for the repository's latest commit. @param prunes also shows what would be removed */
   newestPlan: (connectionId: string, stack: string, prunes = false) =>
     `${of(connectionId, 'stacks', stack, 'edit')}?step=plan&files=newest${prunes ? '&prune=yes' : ''}`,
   /** The form for a stack's repository, branch and path. */
@@ -59,7 +55,7 @@ export const address = {
   app: (connectionId: string, app: string) => of(connectionId, 'apps', app),
   appLogs: (connectionId: string, app: string) => of(connectionId, 'apps', app, 'logs'),
   storage: (connectionId: string) => of(connectionId, 'storage'),
-  /** A share or local volume; no volume's name begins with a plus. */
+  /** The plus sign avoids a conflict, because volume names cannot start with it. */
   newVolume: (connectionId: string) => of(connectionId, 'storage', '+new'),
   shares: (connectionId: string) => of(connectionId, 'storage', '+shares'),
   backups: (connectionId: string) => of(connectionId, 'storage', '+backups'),
@@ -72,7 +68,7 @@ export const address = {
   networks: (connectionId: string) => of(connectionId, 'networks'),
   images: (connectionId: string) => of(connectionId, 'images'),
   activity: (connectionId: string) => of(connectionId, 'activity'),
-  /** One change among what happened to something of this name. */
+  /** The activity page, filtered by object name and focused on one event. */
   activityAt: (connectionId: string, name: string, at: number) =>
     `${of(connectionId, 'activity')}?${new URLSearchParams({ filter: name, at: String(at) }).toString()}`,
   alerts: (connectionId: string) => of(connectionId, 'alerts'),

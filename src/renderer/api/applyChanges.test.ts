@@ -1,4 +1,3 @@
-// The picture of a cluster grows from changes, and never goes back to an older version or to an empty page.
 import { describe, expect, test } from 'vitest'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { Task } from '../../shared/model/task.ts'
@@ -21,8 +20,8 @@ const first = change({
 
 const ids = (tasks: readonly Task[] | undefined) => tasks?.map((each) => each.id)
 
-describe('the picture', () => {
-  test('sorts names as people count: node2 before node10', () => {
+describe('applyChanges', () => {
+  test('sorts names naturally: node2 before node10', () => {
     expect(apply(first).shown.nodes.map((each) => each.hostname)).toEqual(['node2', 'node10'])
   })
 
@@ -32,12 +31,12 @@ describe('the picture', () => {
     expect(ids(shown.tasksByNode.get('n10'))).toEqual(['t2'])
   })
 
-  test('leaves out an object older than the one it knows', () => {
+  test('ignores an object that is older than the known version', () => {
     const { shown } = apply(first, change({ services: [service({ id: 's1', name: 'old', version: 4 })] }))
     expect(shown.servicesById.get('s1')?.name).toBe('web')
   })
 
-  test('takes the same version again, since running counts move without a new version', () => {
+  test('accepts the same version again, because running counts change without a new version', () => {
     const { shown } = apply(
       first,
       change({ services: [service({ id: 's1', name: 'web', version: 5, running: 1 })] }),
@@ -55,7 +54,7 @@ describe('the picture', () => {
     expect(ids(after.shown.tasksByService.get('s1'))).toEqual(['t2'])
   })
 
-  test('takes parts that arrive together as it takes them one by one', () => {
+  test('gives the same result for batched and individual changes', () => {
     const parts = [
       first,
       change({ synced: true, tasks: [task({ id: 't3', serviceId: 's1', nodeId: 'n2', name: 'web.0' })] }),
@@ -67,7 +66,7 @@ describe('the picture', () => {
     expect(ids(together.shown.tasksByService.get('s1'))).toEqual(['t3', 't2'])
   })
 
-  test('gives a task that waited to its node, and leaves out an older answer about it', () => {
+  test('moves a pending task to its node and ignores a stale update', () => {
     const waiting = task({ id: 't3', serviceId: 's1', nodeId: null, version: 1 })
     const before = apply(first, change({ tasks: [waiting] }))
     const placed = applyChanges(before, [change({ tasks: [{ ...waiting, nodeId: 'n10', version: 2 }] })])
@@ -82,7 +81,7 @@ describe('the picture', () => {
     expect(after.shown.tasksByNode.has('n10')).toBe(false)
   })
 
-  test('keeps lists as they are when nothing in them changed', () => {
+  test('preserves the identity of unchanged lists', () => {
     const before = apply(first)
     const after = applyChanges(before, [change({ asOf: '2026-01-01T10:00:05.000Z' })])
     expect(after.shown.services).toBe(before.shown.services)
@@ -90,7 +89,7 @@ describe('the picture', () => {
     expect(after.asOf).toBe('2026-01-01T10:00:05.000Z')
   })
 
-  test('after a reset the old picture stays, with its old time, until the new one is complete', () => {
+  test('keeps the old snapshot and its time after a reset until the new one is complete', () => {
     const before = apply(first)
     const filling = applyChanges(before, [
       change({ reset: true, synced: false, nodes: [node({ id: 'n2', hostname: 'node2' })] }),
@@ -110,13 +109,13 @@ describe('the picture', () => {
     expect(complete.shown.tasksByService.size).toBe(0)
   })
 
-  test('fills up on the screen when there is nothing older to show', () => {
+  test('shows partial data if there is no earlier snapshot', () => {
     const filling = apply(change({ reset: true, synced: false, nodes: [node({ id: 'n2' })] }))
     expect(filling.synced).toBe(false)
     expect(filling.shown.nodes).toHaveLength(1)
   })
 
-  test('keeps the services that came ahead of the tasks until the whole picture is there', () => {
+  test('keeps the early service list until the snapshot is complete', () => {
     const [web, api] = [service({ id: 's1', name: 'web' }), service({ id: 's2', name: 'api' })]
     const ahead = apply(change({ reset: true, synced: false, services: [web, api] }))
     const begun = applyChanges(ahead, [change({ reset: true, synced: false, services: [web] })])
@@ -126,7 +125,7 @@ describe('the picture', () => {
     expect([services, ids([...allTasks(tasksByService)])]).toEqual([[api, web], ['t1']])
   })
 
-  test('a problem comes and goes, and stays while a change does not speak of it', () => {
+  test('keeps a problem until a change clears it', () => {
     const problem = { code: 'swarm.none', message: 'm', hint: 'h', retryable: false } as const
     const bad = apply(change({ reset: true, problem }))
     expect(applyChanges(bad, [change({})]).problem).toEqual(problem)

@@ -1,5 +1,4 @@
-// How a cluster's live picture grows: a stream of ClusterChange folded into one immutable picture. Pure; the version of
-// each object guards against an older answer that arrives late.
+// Reduces a stream of ClusterChange items to an immutable snapshot. Object versions guard against stale updates.
 import { byName } from '../../shared/text/byName.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange, ClusterHealth, ClusterInfo } from '../../shared/model/cluster.ts'
@@ -9,7 +8,7 @@ import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
 
-/** What is known of a cluster, in lists for tables and in maps for looking up. */
+/** A cluster's objects, as lists for tables and as maps for lookups. */
 export interface ClusterObjects {
   readonly info: ClusterInfo | null
   readonly health: ClusterHealth | null
@@ -19,13 +18,13 @@ export interface ClusterObjects {
   readonly nodesById: ReadonlyMap<string, SwarmNode>
   readonly servicesById: ReadonlyMap<string, Service>
   readonly networksById: ReadonlyMap<string, Network>
-  /** Tasks stand in groups only: a list or map of all would be copied with each change. */
+  /** Tasks are stored only in groups, because a single list or map would be copied on every change. */
   readonly tasksByService: ReadonlyMap<string, readonly Task[]>
-  /** Those that have no node yet stand under `-`. */
+  /** Unassigned tasks have the key `-`. */
   readonly tasksByNode: ReadonlyMap<string, readonly Task[]>
 }
 
-/** `shown` is what pages draw; `next` fills up after a reset and takes over once it is complete. */
+/** Pages render `shown`. After a reset, `next` collects the new data and replaces `shown` once it is complete. */
 export interface PictureState {
   readonly shown: ClusterObjects
   readonly next: ClusterObjects | null
@@ -59,14 +58,14 @@ export const emptyPicture: PictureState = {
 }
 
 /**
- * Folds changes, oldest first, into a picture. After a reset the old picture stays in `shown` (its `asOf` says how old
- * it is) until the new one is complete, so that a reconnect never empties the page.
+ * Applies changes, oldest first. After a reset, the old snapshot stays in `shown` with its `asOf` time until the new one
+ * is complete, so that a reconnect never empties the page.
  */
 export function applyChanges(state: PictureState, changes: readonly ClusterChange[]): PictureState {
   return joined(changes).reduce(applyChange, state)
 }
 
-/** What only adds to the one before it is applied with that: each costs a copy of the maps. */
+/** Merges consecutive additive changes, because applying each change copies the maps. */
 function joined(changes: readonly ClusterChange[]): readonly ClusterChange[] {
   const all: ClusterChange[] = []
   for (const change of changes) {
@@ -103,8 +102,8 @@ function applyChange(state: PictureState, change: ClusterChange): PictureState {
     link: change.link ?? state.link,
     problem: change.problem === undefined ? state.problem : change.problem,
   }
-  // While the first picture of all fills up there is nothing better to show; later the old one is better, and so are the
-  // services of a large swarm that came ahead of its tasks.
+  // Show partial data only if there is nothing else. A previous snapshot is better, and so is the service list that a
+  // large swarm sends ahead of its tasks.
   const hasOlder =
     state.synced || (change.reset ? state.shown.services.length > 0 : state.next !== state.shown)
   if (filling && hasOlder) return { ...state, ...envelope, next: objects }
@@ -141,7 +140,7 @@ function mergeObjects(base: ClusterObjects, change: ClusterChange): ClusterObjec
   }
 }
 
-/** The same map where nothing changed; an object older than the known one is left out. */
+/** Returns `base` if nothing changed. Ignores objects that are older than the known version. */
 function mergeMap<T extends Versioned>(
   base: ReadonlyMap<string, T>,
   arrived: readonly T[] | undefined,
@@ -180,7 +179,6 @@ function touchedTasks(
     .filter((each) => each.before !== each.after)
 }
 
-/** Each task of the cluster. */
 export function* allTasks(groups: ReadonlyMap<string, readonly Task[]>): Iterable<Task> {
   for (const tasks of groups.values()) yield* tasks
 }
@@ -211,7 +209,7 @@ function regroup(
   return next
 }
 
-/** A group in its order with more tasks; comparing names takes long, so only the new ones are. */
+/** Merges tasks into a sorted group. Comparing names is slow, so this avoids a full sort. */
 function withTasks(group: readonly Task[], more: readonly Task[]): readonly Task[] {
   if (more.length === 0) return group
   const sorted = more.toSorted(bySlot)
@@ -231,14 +229,14 @@ function withTasks(group: readonly Task[], more: readonly Task[]): readonly Task
   return [...joined, ...group.slice(next)]
 }
 
-/** Replicas by number, which is told faster than by name; the newest attempt at each first. */
+/** Compares slot numbers if possible, which is faster than names. Within a slot, the newest task comes first. */
 function bySlot(a: Task, b: Task): number {
   const isSameService = a.serviceId === b.serviceId && a.slot !== null && b.slot !== null
   const order = isSameService ? Number(a.slot) - Number(b.slot) : 0
   return order || byName(a.name, b.name) || (a.createdAt < b.createdAt ? 1 : -1)
 }
 
-/** The list of a changed map by name; sorted anew only where something came, went or was renamed. */
+/** Returns the map's values sorted by name. Sorts again only if an object was added, removed or renamed. */
 function relist<T extends Versioned>(
   list: readonly T[],
   before: ReadonlyMap<string, T>,

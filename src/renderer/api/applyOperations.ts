@@ -1,4 +1,4 @@
-// The operations of this run of the program, folded from what `actions.watch` tells. Pure.
+// Applies the changes from `actions.watch` to the list of operations.
 import type { Operation } from '../../shared/model/operation.ts'
 
 export interface OperationsChange {
@@ -7,7 +7,7 @@ export interface OperationsChange {
   readonly removed: readonly string[]
 }
 
-/** The newest first. */
+/** The result is sorted newest first. */
 export function mergeOperations(known: readonly Operation[], change: OperationsChange): readonly Operation[] {
   const byId = new Map(change.reset ? [] : known.map((each) => [each.id, each]))
   for (const id of change.removed) byId.delete(id)

@@ -1,12 +1,9 @@
-// What was asked once (TanStack Query) is asked again when the live picture says that it changed.
+// Invalidates TanStack Query results when the live cluster state changes.
 import type { QueryClient } from '@tanstack/react-query'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import { keys } from './queries.ts'
 
-/**
- * Marks the answers that a batch of changes makes old. Only what is on the screen is read again; the rest when it is
- * next looked at.
- */
+/** Active queries refetch immediately. Other queries refetch when they are next used. */
 export function syncCache(
   queryClient: QueryClient,
   connectionId: string,
@@ -28,7 +25,7 @@ interface Touched {
   readonly nodes: ReadonlySet<string>
 }
 
-/** The objects that a batch of changes speaks of; a task touches its service and its node. */
+/** The objects that the changes affect. A task change affects its service and its node. */
 export function touchedBy(changes: readonly ClusterChange[]): Touched {
   const services = new Set<string>()
   const nodes = new Set<string>()

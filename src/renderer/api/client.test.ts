@@ -1,4 +1,3 @@
-// The page's client over wires that break: what fails, what waits, and what the state says.
 // @vitest-environment jsdom
 import { afterEach, expect, it, vi } from 'vitest'
 import { contract, type Handlers } from '../../shared/contract/index.ts'
@@ -20,7 +19,7 @@ const info = {
   secrets: { persistent: false, reason: 'a test' },
 }
 
-/** A program that can be reached or not, and cut off. */
+/** A fake backend that can be made unreachable or disconnected. */
 function program() {
   const wires: Wire[] = []
   const state = { reachable: true, refused: false, opened: 0 }
@@ -53,14 +52,14 @@ function program() {
 let api: ConnectedApi | null = null
 afterEach(() => api?.close())
 
-it('answers calls that were asked before the first wire was there', async () => {
+it('completes calls that were made before the first connection', async () => {
   api = connectApi(program().open)
   expect(api.state).toBe('connecting')
   expect(await api.client.app.info()).toEqual(info)
   expect(api.state).toBe('open')
 })
 
-it('reconnects by itself, and says so in between', async () => {
+it('reconnects automatically and reports its state', async () => {
   const there = program()
   api = connectApi(there.open)
   await api.client.app.info()
@@ -74,7 +73,7 @@ it('reconnects by itself, and says so in between', async () => {
   expect(await connected.client.app.info()).toEqual(info)
 })
 
-it('ends open streams with rpc.disconnected, while asking again goes over the next wire', async () => {
+it('fails open streams with rpc.disconnected and serves new streams after reconnecting', async () => {
   const there = program()
   api = connectApi(there.open)
   const iterator = api.client.connections.watch()[Symbol.asyncIterator]()
@@ -87,7 +86,7 @@ it('ends open streams with rpc.disconnected, while asking again goes over the ne
   expect(there.state.opened).toBe(2)
 })
 
-it('lets queries wait for the wire but refuses commands at once', async () => {
+it('queues queries while disconnected but rejects commands immediately', async () => {
   const there = program()
   api = connectApi(there.open)
   await api.client.app.info()
@@ -102,7 +101,7 @@ it('lets queries wait for the wire but refuses commands at once', async () => {
   expect(await query).toEqual(info)
 })
 
-it('stops trying where it is refused, and tells every caller', async () => {
+it('stops retrying and fails all calls if access is denied', async () => {
   const there = program()
   there.state.refused = true
   api = connectApi(there.open)
@@ -110,7 +109,7 @@ it('stops trying where it is refused, and tells every caller', async () => {
   expect(api.state).toBe('refused')
 })
 
-it('gives up waiting for a wire when the caller cancels', async () => {
+it('stops waiting for a connection when the caller cancels', async () => {
   const there = program()
   there.state.reachable = false
   api = connectApi(there.open)
@@ -124,7 +123,7 @@ it('gives up waiting for a wire when the caller cancels', async () => {
   expect(await next).toEqual({ done: true, value: undefined })
 })
 
-it('moves the token out of the address to where every tab of this browser finds it', () => {
+it('moves the token from the URL to storage that all tabs share', () => {
   window.history.replaceState(null, '', '/?x=1#token=s3cret-T')
   expect(takeToken(window)).toBe('s3cret-T')
   expect(window.location.href).toMatch(/\/\?x=1$/)

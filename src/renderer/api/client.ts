@@ -1,5 +1,5 @@
-// The page's typed client. It outlives broken wires: what is open fails with `rpc.disconnected`, what is asked later goes
-// over the next wire.
+// The renderer's typed RPC client. It survives disconnects: open requests fail with `rpc.disconnected`, and later requests
+// use the next connection.
 import { contract, type Client } from '../../shared/contract/index.ts'
 import type { Method, Stream } from '../../shared/contract/define.ts'
 import { desktopContract } from '../../shared/contract/desktop.ts'
@@ -17,10 +17,10 @@ export interface ConnectedApi {
   readonly client: Client
   /** Only the Electron shell serves these methods. */
   readonly desktop: DesktopClient
-  /** How the line to the program stands, with the time of the next try or the reason of a refusal. */
+  /** The connection status, including the next retry time or the reason for a rejection. */
   readonly wire: LiveValue<WireStatus>
   readonly state: WireState
-  /** Told each change of `state`, and each next try that is planned while reconnecting. Returns the unsubscribe. */
+  /** Fires on each state change and each scheduled retry. Returns an unsubscribe function. */
   onState(listener: () => void): () => void
   retryNow(): void
   close(): void
@@ -29,9 +29,9 @@ export interface ConnectedApi {
 const stateOf = { connecting: 'connecting', open: 'open', lost: 'reconnecting', refused: 'refused' } as const
 
 /**
- * Connects the page: IPC under the desktop shell, else a WebSocket. Queries and streams that are asked while there is
- * no wire wait for the next one; commands fail at once with `rpc.disconnected`, because a change that happens a minute
- * after its button was pressed is a surprise (only the very first connecting is waited for).
+ * Connects over IPC in the desktop app, and over a WebSocket otherwise. While disconnected, queries and streams wait for
+ * the next connection. Commands fail immediately with `rpc.disconnected`, because applying a change a minute after the
+ * click would surprise the user. They only wait for the initial connection.
  */
 export function connectApi(open: WireOpener = chooseWire(window)): ConnectedApi {
   const kept = keepWire(open)
@@ -66,7 +66,7 @@ async function call(
   signal: AbortSignal = new AbortController().signal,
 ): Promise<unknown> {
   if (method.kind === 'command' && kept.status.get().state === 'lost') {
-    throw new AppError('rpc.disconnected', 'The link to the program is gone; nothing was changed.')
+    throw new AppError('rpc.disconnected', 'The connection to Swarmdeck was lost. Nothing was changed.')
   }
   const channel = kept.present() ?? (await kept.channel(signal))
   return channel.call(name, input, signal)

@@ -1,4 +1,4 @@
-// What pages ask of the live state: the cluster at hand, all connections, operations, the wire.
+// Hooks for live state: the current cluster, all connections, operations and the transport.
 import { createContext, useContext, useEffect, useMemo, useState, useSyncExternalStore } from 'react'
 import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
@@ -17,26 +17,26 @@ export type { SavedConnection } from './liveApi.ts'
 
 export const useLiveValue = <T>(value: LiveValue<T>): T => useSyncExternalStore(value.subscribe, value.get)
 
-/** Every saved connection with its glance; `list` is null until the first answer. */
+/** Every saved connection with its summary. `list` is null while loading. */
 export const useConnections = (): ConnectionList => useLiveValue(useApi().connections)
 
-/** All operations of this run of the program, newest first. */
+/** All operations since Swarmdeck started, newest first. */
 export const useOperations = (): readonly Operation[] => useLiveValue(useApi().operations)
 
-/** The page's own line to the program. */
+/** The status of the renderer's connection to the backend. */
 export const useWireState = (): WireStatus => useLiveValue(useApi().wire)
 
-/** Set by the frame around the pages of one cluster. */
+/** Provided by the layout around a cluster's pages. */
 export const ClusterContext = createContext<ClusterStore | null>(null)
 
-/** The store behind `useCluster`, for the few who act on it. */
+/** The store behind `useCluster`, for components that need its methods. */
 export function useClusterStore(): ClusterStore {
   const store = useContext(ClusterContext)
-  if (!store) throw new AppError('internal', 'A page of a cluster was drawn outside a cluster.')
+  if (!store) throw new AppError('internal', 'useClusterStore must be used inside ClusterContext.')
   return store
 }
 
-/** Keeps a cluster's picture live while the caller is on the screen; null where no connection has this id. */
+/** Keeps the cluster's state live while the component is mounted. Null for an unknown connection ID. */
 export function useLiveCluster(connectionId: string): ClusterStore | null {
   const api = useApi()
   const { list } = useConnections()
@@ -46,22 +46,19 @@ export function useLiveCluster(connectionId: string): ClusterStore | null {
   return store
 }
 
-/** The id of the cluster at hand. */
 export const useConnectionId = (): string => useClusterStore().get().connection.id
 
-/**
- * The whole live picture; draws again with every change. Where only a part matters, `useClusterSelect` draws less often.
- */
+/** Re-renders on every cluster change. Prefer `useClusterSelect` if only part of the state is needed. */
 export const useCluster = (): ClusterPicture => useLiveValue(useClusterStore())
 
-/** A part of the picture; draws again only when that part is another (by `isEqual`). */
+/** Re-renders only when the selected value changes according to `isEqual`. */
 export function useClusterSelect<T>(
   select: (picture: ClusterPicture) => T,
   isEqual: (a: T, b: T) => boolean = Object.is,
 ): T {
   const store = useClusterStore()
   const [steady] = useState(() => keepEqual(isEqual))
-  // React asks again and again; a large cluster is looked through once for each of its pictures.
+  // React calls `get` repeatedly, so memoize the selector to run once per snapshot.
   const get = useMemo(() => {
     const selected = remembered(select)
     return () => steady(selected(store.get()))
@@ -69,7 +66,7 @@ export function useClusterSelect<T>(
   return useSyncExternalStore(store.subscribe, get)
 }
 
-/** Answers the former value as long as the new one equals it, so that React sees no change. */
+/** Returns the previous value while new values equal it, so that React sees no change. */
 function keepEqual<T>(isEqual: (a: T, b: T) => boolean): (value: T) => T {
   let kept: { readonly value: T } | null = null
   return (value) => {
@@ -78,17 +75,15 @@ function keepEqual<T>(isEqual: (a: T, b: T) => boolean): (value: T) => T {
   }
 }
 
-/** The node of this id or hostname, or null. */
+/** Finds a node by ID or hostname. */
 export const useNode = (reference: string): SwarmNode | null =>
   useClusterSelect((picture) => nodeOf(picture, reference))
 
 const noTasks: readonly Task[] = []
 
-/** The live tasks of a service, by id. */
 export const useTasksOfService = (serviceId: string): readonly Task[] =>
   useClusterSelect((picture) => picture.tasksByService.get(serviceId) ?? noTasks)
 
-/** The live tasks of a node, by id. */
 export const useTasksOfNode = (nodeId: string): readonly Task[] =>
   useClusterSelect((picture) => picture.tasksByNode.get(nodeId) ?? noTasks)
 
@@ -102,7 +97,7 @@ export function nodeOf(picture: ClusterPicture, reference: string): SwarmNode | 
   return picture.nodesById.get(reference) ?? picture.nodes.find((each) => each.hostname === reference) ?? null
 }
 
-/** The live pictures of every connected cluster, kept live while the caller is on the screen. */
+/** The snapshots of all connected clusters, kept live while the component is mounted. */
 export function useLivePictures(): readonly ClusterPicture[] {
   const api = useApi()
   const { list } = useConnections()

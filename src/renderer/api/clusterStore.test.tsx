@@ -1,4 +1,3 @@
-// The live picture of a cluster follows its stream while somebody looks, survives the wire, and says when it is old.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
@@ -20,7 +19,7 @@ const connected: LinkState = {
 beforeEach(() => vi.useFakeTimers())
 afterEach(() => vi.useRealTimers())
 
-/** A program whose `cluster.watch` is driven by hand. */
+/** A `cluster.watch` stream that the test controls. */
 function program() {
   const opened: { push(item: ClusterChange): void; fail(error: AppError): void; signal: AbortSignal }[] = []
   const watch = (signal: AbortSignal) => {
@@ -59,7 +58,7 @@ function setUp() {
 const settle = () => vi.advanceTimersByTimeAsync(300)
 const full = change({ reset: true, link: connected, asOf: '2026-01-01T10:00:00.000Z', nodes: [node()] })
 
-test('nothing is read until somebody looks; two lookers share one stream', async () => {
+test('opens one shared stream, and only when it is needed', async () => {
   const { opened, store } = setUp()
   await settle()
   expect(opened).toHaveLength(0)
@@ -69,7 +68,7 @@ test('nothing is read until somebody looks; two lookers share one stream', async
   expect(opened).toHaveLength(1)
 })
 
-test('the picture is live once everything was read and the link is connected', async () => {
+test('is live once it is synced and connected', async () => {
   const { opened, store } = setUp()
   store.acquire()
   await settle()
@@ -79,7 +78,7 @@ test('the picture is live once everything was read and the link is connected', a
   expect(store.get()).toMatchObject({ live: true, synced: true, nodes: [{ hostname: 'node1' }] })
 })
 
-test('a burst of changes is told once', async () => {
+test('notifies once for a burst of changes', async () => {
   const { opened, store } = setUp()
   store.acquire()
   await settle()
@@ -92,7 +91,7 @@ test('a burst of changes is told once', async () => {
   expect(store.get().nodes[0]?.version).toBe(49)
 })
 
-test('when the wire is lost the picture stays, not live, and is followed again when the wire is back', async () => {
+test('keeps its data while the transport is down and resumes afterward', async () => {
   const { opened, store, wire } = setUp()
   store.acquire()
   await settle()
@@ -108,7 +107,7 @@ test('when the wire is lost the picture stays, not live, and is followed again w
   expect(opened).toHaveLength(2)
 })
 
-test('an error of the stream is a problem until an answer comes again', async () => {
+test('reports a stream error until data arrives again', async () => {
   const { opened, store } = setUp()
   store.acquire()
   await settle()
@@ -121,7 +120,7 @@ test('an error of the stream is a problem until an answer comes again', async ()
   expect(store.get()).toMatchObject({ live: true, problem: null })
 })
 
-test('a minute after the last look the stream is closed', async () => {
+test('closes the stream a minute after the last release', async () => {
   const { opened, store } = setUp()
   const release = store.acquire()
   await settle()

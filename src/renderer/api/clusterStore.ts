@@ -1,5 +1,5 @@
-// The live picture of one cluster: follows `cluster.watch` while somebody looks, and for a while after, so that going
-// back and forth between clusters does not read everything again.
+// The live state of one cluster. It follows `cluster.watch` while in use and for a while afterward, so that switching
+// between clusters does not reload everything.
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { Connection, LinkState } from '../../shared/model/connection.ts'
@@ -9,25 +9,24 @@ import { frameBatch } from './frameBatch.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import type { WireStatus } from './wireStatus.ts'
 
-/** A cluster as it stands on the screen. */
 export interface ClusterPicture extends ClusterObjects {
   readonly connection: Connection
   readonly link: LinkState
   /** Whether everything was read at least once; until then lists may be incomplete. */
   readonly synced: boolean
-  /** Whether the picture follows the cluster at this moment. While false it is as of `asOf`. */
+  /** Whether updates are currently arriving. If false, `asOf` is the time of the data. */
   readonly live: boolean
   readonly asOf: string | null
-  /** The link is up but there is no swarm to show, or the stream failed. */
+  /** Set if the connection works but there is no swarm, or if the stream failed. */
   readonly problem: AppErrorData | null
 }
 
 export interface ClusterStore extends LiveValue<ClusterPicture> {
-  /** Keeps the picture live until the returned function is called. */
+  /** Keeps the state live until the returned function is called. */
   acquire(): () => void
-  /** What the list of connections says of this one. */
+  /** Applies this cluster's entry from the connection list. */
   setConnection(connection: Connection, link: LinkState): void
-  /** Asks for the whole picture again, after an error that ended it. */
+  /** Reopens the stream and reloads the state after an error. */
   restart(): void
   close(): void
 }
@@ -42,7 +41,7 @@ export interface ClusterStoreDeps {
 }
 
 const lingerMs = 60_000
-/** A large swarm arrives in hundreds of parts: the page would do nothing else than draw each of them. */
+/** A large swarm loads in hundreds of chunks, and rendering each of them would block the UI. */
 const fillingMs = 300
 
 export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
@@ -69,7 +68,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   const leaveWire = wire.subscribe(publish)
 
   function draw(): ClusterPicture {
-    // The stream tells the link at the moment of its items; while none runs the list of connections knows better.
+    // The stream's connection state is in sync with its data. Without a stream, the connection list is more current.
     const link = stopFollowing === null ? listedLink : (state.link ?? listedLink)
     const problem = state.problem ?? streamError
     return {

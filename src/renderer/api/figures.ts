@@ -1,5 +1,4 @@
-// What pages ask of the measured figures of the cluster at hand. All share one stream (and one for the tasks they
-// show), open while one of them is on the screen.
+// Hooks for the current cluster's metrics. Mounted components share one stream, plus one for each set of tasks.
 import { useApi } from './ApiProvider.tsx'
 import type { TasksOf } from '../../shared/model/metrics.ts'
 import { useConnectionId, useLiveValue } from './cluster.ts'
@@ -11,9 +10,9 @@ export type SettledFigures = FiguresStore['settled']
 
 const useFiguresStore = (of: TasksOf | null): FiguresStore => useApi().figures(useConnectionId(), of)
 
-/** Of nodes, services and the tasks of one of them; draws again with every reading (about every 5 s). */
+/** Node and service metrics, plus the task metrics for `tasksOf`. Re-renders with every sample, about every 5 s. */
 export const useFigures = (tasksOf: TasksOf | null = null): Figures => useLiveValue(useFiguresStore(tasksOf))
 
-/** What tables sort by: renewed every 10 s at most, so that rows can be read. Does not draw the caller again. */
+/** For sorting tables. Updates at most every 10 s so that rows do not jump, and does not re-render the caller. */
 export const useSettledFigures = (tasksOf: TasksOf | null = null): SettledFigures =>
   useFiguresStore(tasksOf).settled

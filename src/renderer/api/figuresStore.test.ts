@@ -1,4 +1,3 @@
-// One stream of figures for all who listen, ended once nobody does, and a copy that holds still for tables.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { sampleFigures, sampleNodeFigures } from '../../testing/shared/metricsSamples.ts'
 import type { ClusterFigures } from '../../shared/model/metrics.ts'
@@ -11,7 +10,7 @@ afterEach(() => vi.useRealTimers())
 
 const idle = (): void => {}
 
-/** A program that measures every 5 s for whoever watches. */
+/** Emits a sample every 5 s. */
 function program() {
   const signals: AbortSignal[] = []
   async function* watch(signal: AbortSignal): AsyncGenerator<ClusterFigures> {
@@ -25,14 +24,14 @@ function program() {
   return { signals, store: createFiguresStore({ watch, wire: liveValue<WireStatus>({ state: 'open' }) }) }
 }
 
-test('all listeners share one stream, which ends soon after the last of them left', async () => {
+test('subscribers share one stream, which closes soon after the last one unsubscribes', async () => {
   const { signals, store } = program()
   expect(signals).toHaveLength(0)
   const leaves = [store.subscribe(idle), store.subscribe(idle), store.settled.subscribe(idle)]
   await vi.advanceTimersByTimeAsync(100)
   expect(signals).toHaveLength(1)
   for (const leave of leaves) leave()
-  // The next page takes it over.
+  // Simulate navigating to another page.
   await vi.advanceTimersByTimeAsync(1_000)
   const leave = store.subscribe(idle)
   await vi.advanceTimersByTimeAsync(10_000)
@@ -42,7 +41,7 @@ test('all listeners share one stream, which ends soon after the last of them lef
   expect(signals.map((signal) => signal.aborted)).toEqual([true])
 })
 
-test('what tables sort by comes with the first reading, then every 10 s at most', async () => {
+test('the throttled copy gets the first sample and then updates at most every 10 s', async () => {
   const { store } = program()
   const seen: (number | null | undefined)[] = []
   store.settled.subscribe(() => seen.push(store.settled.get().nodes.get('n1')?.cpuPercent))
@@ -51,7 +50,7 @@ test('what tables sort by comes with the first reading, then every 10 s at most'
   expect(seen).toEqual([0, 2, 4])
 })
 
-test('the trend of a node holds 15 minutes and no reading twice', () => {
+test('a node’s trend covers 15 minutes without duplicate samples', () => {
   const minute = (count: number): string => new Date(Date.now() + count * 60_000).toISOString()
   let figures = noFigures
   for (const at of [0, 10, 10, 16].map(minute))

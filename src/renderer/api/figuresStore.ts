@@ -1,13 +1,13 @@
-// The measured figures of one cluster: one stream for all pages, open while one of them listens.
+// The metrics of one cluster. All subscribers share one stream, which is open only while needed.
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterFigures, NodeFigures, ServiceFigures, TaskFigures } from '../../shared/model/metrics.ts'
 import { followStream } from './followStream.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import type { WireStatus } from './wireStatus.ts'
 
-/** One reading of a node, for the small chart beside its figures. */
+/** One sample for a node's sparkline. */
 export interface TrendPoint {
-  /** Milliseconds since 1970. */
+  /** Epoch milliseconds. */
   readonly at: number
   /** 0 to 100. */
   readonly cpu: number | null
@@ -18,21 +18,21 @@ export interface Figures {
   readonly nodes: ReadonlyMap<string, NodeFigures>
   readonly services: ReadonlyMap<string, ServiceFigures>
   readonly tasks: ReadonlyMap<string, TaskFigures>
-  /** Why a node gives none. */
+  /** The reason for each node that has no metrics. */
   readonly missing: ReadonlyMap<string, AppErrorData>
-  /** The last 15 minutes of each node, as far as somebody looked. */
+  /** Up to 15 minutes of samples per node, collected while the stream was open. */
   readonly trends: ReadonlyMap<string, readonly TrendPoint[]>
-  /** When the program measured, by its clock; null before the first reading. */
+  /** The sample time on the backend's clock. Null before the first sample. */
   readonly at: number | null
-  /** From one reading to the next. */
+  /** The interval between samples. */
   readonly paceMs: number
-  /** When that arrived, by the clock of this page. */
+  /** When the sample arrived, on the renderer's clock. */
   readonly receivedAt: number
   readonly error: AppErrorData | null
 }
 
 export interface FiguresStore extends LiveValue<Figures> {
-  /** The same, renewed every 10 s at most: what tables sort by. */
+  /** A copy that updates at most every 10 s, for sorting tables. */
   readonly settled: LiveValue<Figures>
   close(): void
 }
@@ -41,13 +41,13 @@ export interface FiguresStoreDeps {
   /** Opens `metrics.watch` of this connection. */
   readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterFigures>
   readonly wire: LiveValue<WireStatus>
-  /** Nobody listens any more. */
+  /** Called when the stream closes because it has no subscribers. */
   readonly onLeft?: () => void
 }
 
 export const trendMs = 15 * 60_000
 const settleMs = 10_000
-/** The next page may need them, too. */
+/** Keeps the stream open during navigation. */
 const lingerMs = 5_000
 
 export const noFigures: Figures = {
@@ -114,7 +114,7 @@ export function createFiguresStore({ watch, wire, onLeft }: FiguresStoreDeps): F
   }
 }
 
-/** @param now by the clock of this page */
+/** @param now on the renderer's clock */
 export function withReading(before: Figures, reading: ClusterFigures, now: number): Figures {
   const at = Date.parse(reading.at)
   return {
@@ -123,7 +123,7 @@ export function withReading(before: Figures, reading: ClusterFigures, now: numbe
     tasks: new Map(reading.tasks.map((each) => [each.taskId, each])),
     missing: new Map(reading.missing.map((each) => [each.nodeId, each.error])),
     trends: new Map([
-      // A node that gives none this time goes on where it was.
+      // Keep the trends of nodes that are missing from this sample.
       ...before.trends,
       ...reading.nodes.map(
         (node) => [node.nodeId, withPoint(before.trends.get(node.nodeId) ?? [], pointOf(node), at)] as const,
@@ -147,6 +147,6 @@ const pointOf = (node: NodeFigures): TrendPoint => ({
   memory: percentOf(node.memoryUsed, node.memoryTotal),
 })
 
-/** A part as 0 to 100 of its whole; null where either is not known. */
+/** Returns 0 to 100, or null if either value is unknown. */
 export const percentOf = (part: number | null, whole: number | null): number | null =>
   part === null || whole === null || whole <= 0 ? null : Math.min(100, (part / whole) * 100)

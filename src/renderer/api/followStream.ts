@@ -1,4 +1,4 @@
-// Keeps one stream of the program open: reopens it after the wire was lost, and after errors that may pass.
+// Keeps an RPC stream open, reopening it with backoff after a disconnect or an error.
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import type { LiveValue } from './liveValue.ts'
 import type { WireStatus } from './wireStatus.ts'
@@ -7,9 +7,9 @@ import { errorMessage } from '../../shared/util/errorMessage.ts'
 
 export interface Follow<T> {
   readonly open: (signal: AbortSignal) => AsyncIterable<T>
-  /** Where it answers a promise, the next item waits for that. */
+  /** If this returns a promise, the next item waits for it. */
   readonly onItem: (item: T) => void | Promise<void>
-  /** What went wrong; null once an item arrived again. Losing the wire is not told: the wire's own state tells it. */
+  /** Called with null after recovery. Disconnects are not reported here, because the transport status covers them. */
   readonly onError?: (error: AppErrorData | null) => void
   readonly wire: LiveValue<WireStatus>
 }
@@ -49,13 +49,12 @@ export function followStream<T>({ open, onItem, onError, wire }: Follow<T>): () 
   }
 }
 
-/** Any thrown thing as the data of an AppError. */
 export function errorData(error: unknown): AppErrorData {
   if (error instanceof AppError) return error.toData()
   return new AppError('internal', errorMessage(error)).toData()
 }
 
-/** Resolves when the page's line to the program stands, or the signal fires. */
+/** Resolves when the transport is open or the signal aborts. */
 export async function wireOpen(wire: LiveValue<WireStatus>, signal: AbortSignal): Promise<void> {
   if (wire.get().state === 'open') return
   const { promise, resolve } = Promise.withResolvers<void>()

@@ -1,16 +1,16 @@
-// Gathers what arrives between two frames, so that a burst of changes costs one render.
+// Batches items per animation frame, so that a burst of changes causes one render.
 
 export interface FrameBatch<T> {
   readonly add: (item: T) => void
   readonly close: () => void
 }
 
-/** Hidden windows draw no frames; a timer then takes over so that nothing piles up. */
+/** Hidden windows get no animation frames, so a timer flushes the batch instead. */
 const hiddenMs = 250
 
 /**
  * Calls `apply` with everything that was added since the last frame.
- * @param restMs so long it waits instead; 0: for the next frame
+ * @param getDelayMs returns a delay to use instead of the next frame, or 0
  */
 export function frameBatch<T>(
   apply: (items: readonly T[]) => void,

@@ -1,7 +1,7 @@
-// The wire of the desktop shell, over the few functions that the preload exposes.
+// The desktop app's RPC transport, built on the functions that the preload script exposes.
 import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
 
-/** What `src/preload/index.ts` puts on the window. A session is one wire; a reloaded page begins a new one. */
+/** Exposed on `window` by the preload script. Each transport has its own session, and a reload starts a new one. */
 export interface PreloadWire {
   send(session: string, frame: string): void
   onFrame(listener: (session: string, frame: string) => void): () => void

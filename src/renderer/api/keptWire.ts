@@ -1,4 +1,4 @@
-// Keeps a wire to the program open for as long as the page lives, and tells how it stands.
+// Keeps a transport to the backend open for the lifetime of the page, and reports its status.
 import { AppError } from '../../shared/errors.ts'
 import { openChannel, type Channel } from '../../shared/rpc/client.ts'
 import { abortable } from '../../shared/rpc/flowControl.ts'
@@ -11,16 +11,16 @@ const longestWaitMs = 10_000
 
 export interface KeptWire {
   readonly status: LiveValue<WireStatus>
-  /** The open channel, waiting for it if need be. Rejects with `rpc.forbidden` where the page is refused. */
+  /** Waits for an open channel. Rejects with `rpc.forbidden` if access is denied. */
   channel(signal: AbortSignal): Promise<Channel>
-  /** The open channel, or null while there is none. */
+  /** The open channel, or null while disconnected. */
   present(): Channel | null
-  /** Tries at once instead of after the planned pause. */
+  /** Skips the current retry delay. */
   retryNow(): void
   close(): void
 }
 
-/** Opens at once, and again with growing pauses (0.25 s to 10 s) whenever the wire breaks. */
+/** Connects immediately, and reconnects with exponential backoff from 0.25 s to 10 s. */
 export function keepWire(open: WireOpener): KeptWire {
   const status = liveValue<WireStatus>({ state: 'connecting' })
   const stop = new AbortController()
@@ -38,7 +38,7 @@ export function keepWire(open: WireOpener): KeptWire {
       try {
         const wire = await open(stop.signal)
         waitMs = firstWaitMs
-        // Registered before the channel's own listener: whoever is failed by it finds the state true already.
+        // Registered before the channel's listener, so that the status is already updated when pending calls fail.
         const broken = new Promise<void>((resolve) => wire.onClose(() => resolve(lose(waitMs))))
         stop.signal.addEventListener('abort', () => wire.close(), { once: true })
         channel = openChannel(wire)
@@ -49,7 +49,7 @@ export function keepWire(open: WireOpener): KeptWire {
           status.set({ state: 'refused', error: error.toData() })
           return
         }
-        // The first contact stays `connecting` until it succeeds once.
+        // The state remains `connecting` until the first connection succeeds.
         if (status.get().state === 'lost') lose(waitMs)
       }
       await new Promise<void>((resolve) => {

@@ -1,5 +1,4 @@
-// Everything that outlives a page: the client, the state of the wire, the list of connections, the operations, and one
-// live picture a cluster.
+// State that survives navigation: the client, the transport status, connections, operations, and one store per cluster.
 import { QueryClient } from '@tanstack/react-query'
 import type { Client } from '../../shared/contract/index.ts'
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
@@ -21,7 +20,7 @@ export interface SavedConnection {
   readonly glance: ConnectionGlance
 }
 
-/** `null` until the first answer. */
+/** `list` is null while loading. */
 export interface ConnectionList {
   readonly list: readonly SavedConnection[] | null
   readonly error: AppErrorData | null
@@ -31,18 +30,17 @@ export interface LiveApi {
   readonly client: Client
   readonly queryClient: QueryClient
   readonly wire: LiveValue<WireStatus>
-  /** Tries the lost line to the program at once. */
+  /** Reconnects to the backend immediately. */
   readonly retryWire: () => void
   readonly connections: LiveValue<ConnectionList>
   readonly operations: LiveValue<readonly Operation[]>
-  /** The live picture of a saved connection, or null where there is none of this id. */
+  /** Null for an unknown connection ID. */
   cluster(connectionId: string): ClusterStore | null
-  /** The measured figures of a connection. */
   figures(connectionId: string, tasksOf: TasksOf | null): FiguresStore
   close(): void
 }
 
-/** Starts following connections and operations at once; clusters only when somebody looks. */
+/** Subscribes to connections and operations immediately, and to clusters on demand. */
 export function createLiveApi(client: Client, wire: LiveValue<WireStatus>, retryWire: () => void): LiveApi {
   const queryClient = new QueryClient({
     // Requests go to Swarmdeck, usually on this computer. By default, TanStack Query would pause them while the computer is offline.
@@ -85,7 +83,7 @@ export function createLiveApi(client: Client, wire: LiveValue<WireStatus>, retry
       store.close()
       figures.delete(key)
     }
-    // The list comes again with every change of a link; only what is saved is a reason to ask again.
+    // The list is resent on every connection state change, but only changes to saved data invalidate these queries.
     const saved = JSON.stringify(list.map((each) => each.connection))
     if (saved !== lastSaved) {
       lastSaved = saved
@@ -140,7 +138,6 @@ export function createLiveApi(client: Client, wire: LiveValue<WireStatus>, retry
   }
 }
 
-/** Reads are tried again where that can help; what is refused is told at once. */
 function retryable(failures: number, error: unknown): boolean {
   return failures < 2 && error instanceof AppError && error.retryable
 }

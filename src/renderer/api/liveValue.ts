@@ -1,7 +1,7 @@
-// A value that lives outside React and tells who listens when it was replaced.
+// An observable value outside React.
 export interface LiveValue<T> {
   readonly get: () => T
-  /** Returns the unsubscribe. */
+  /** Returns an unsubscribe function. */
   readonly subscribe: (listener: () => void) => () => void
 }
 
@@ -9,7 +9,7 @@ export interface WritableValue<T> extends LiveValue<T> {
   readonly set: (value: T) => void
 }
 
-/** Holds `initial` until `set`; setting the same value again tells nobody. */
+/** Setting the same value again does not notify listeners. */
 export function liveValue<T>(initial: T): WritableValue<T> {
   let value = initial
   const listeners = new Set<() => void>()

@@ -1,5 +1,5 @@
-// What the pages ask once and keep: TanStack Query options with the connection's id in every key, so that no answer of
-// one cluster is ever shown for another. What moves by itself comes by streams instead (cluster.ts).
+// TanStack Query options for request/response data. Cluster-specific keys include the connection ID, so one cluster's
+// data is never shown for another. Live data uses streams instead (cluster.ts).
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../shared/contract/index.ts'
 import { alertRule } from '../../shared/model/alert.ts'
@@ -11,10 +11,10 @@ export const keys = {
   found: ['found'] as const,
   connection: (connectionId: string) => ['c', connectionId] as const,
   stacks: (connectionId: string) => ['c', connectionId, 'stacks'] as const,
-  /** `id` is the service's id, so that live changes find it; see cacheSync. */
+  /** Must be the service ID rather than its name, so that cacheSync can invalidate it. */
   service: (connectionId: string, id: string) => ['c', connectionId, 'service', id] as const,
   node: (connectionId: string, id: string) => ['c', connectionId, 'node', id] as const,
-  /** The swarm as such: its settings, its CA, its recovery. */
+  /** Swarm-wide data: settings, CA and recovery. */
   swarm: (connectionId: string) => ['c', connectionId, 'swarm'] as const,
   apps: (connectionId: string) => ['c', connectionId, 'apps'] as const,
   backups: ['backups'] as const,
@@ -28,16 +28,16 @@ export const keys = {
   audit: (connectionId: string | null) => ['audit', connectionId] as const,
 }
 
-/** The program: version, data folder, whether secrets are kept. */
+/** Swarmdeck's version, data folder and secret storage status. */
 export const appInfoQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.app,
     queryFn: ({ signal }) => client.app.info(undefined, { signal }),
-    // A keyring may answer only after the program has started.
+    // The keyring may become available after startup.
     staleTime: ({ state }) => (state.data?.secrets.persistent === false ? 5_000 : Infinity),
   })
 
-/** Which program works while nobody looks. */
+/** Which process runs the background jobs. */
 export const backgroundQuery = (client: Client) =>
   queryOptions({
     queryKey: [...keys.app, 'background'],
@@ -45,14 +45,13 @@ export const backgroundQuery = (client: Client) =>
     refetchInterval: 15_000,
   })
 
-/** Programs that a stack can begin with. */
 export const templatesQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.templates,
     queryFn: ({ signal }) => client.templates.list(undefined, { signal }),
   })
 
-/** Places found on this machine that could be added. */
+/** Endpoints discovered on this computer that could be added as connections. */
 export const foundPlacesQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.found,
@@ -60,7 +59,7 @@ export const foundPlacesQuery = (client: Client) =>
     staleTime: 30_000,
   })
 
-/** The keys of this account, to choose one from. */
+/** The user's SSH key files. */
 export const keyFilesQuery = (client: Client) =>
   queryOptions({
     queryKey: [...keys.app, 'keyFiles'],
@@ -80,7 +79,7 @@ export const nodeInspectQuery = (client: Client, connectionId: string, id: strin
     queryFn: ({ signal }) => client.nodes.inspect({ connectionId, node: id }, { signal }),
   })
 
-/** What would happen if the node failed now. It depends on the other nodes too, whose changes do not ask again. */
+/** The impact if the node failed now. Polled, because changes to other nodes affect it without invalidating it. */
 export const nodeFailureQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({
     queryKey: [...keys.node(connectionId, id), 'failure'],
@@ -88,7 +87,7 @@ export const nodeFailureQuery = (client: Client, connectionId: string, id: strin
     refetchInterval: 10_000,
   })
 
-/** What depends on one node alone. @param services how many there are: a big swarm is judged less often */
+/** Single points of failure. @param services the service count. Large swarms are polled less often. */
 export const singlePointsQuery = (client: Client, connectionId: string, services: number) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'singlePoints'],
@@ -96,17 +95,17 @@ export const singlePointsQuery = (client: Client, connectionId: string, services
     refetchInterval: services > 300 ? 20_000 : 4_000,
   })
 
-/** All tasks of a node that the engine remembers, ended ones too. */
+/** Includes stopped tasks that Docker still has. */
 export const nodeTasksQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({
     queryKey: [...keys.node(connectionId, id), 'tasks'],
     queryFn: ({ signal }) => client.nodes.tasks({ connectionId, node: id }, { signal }),
   })
 
-/** What only its machine knows, over the link to it; by another way other things may be read. */
+/** Host details read over the node's connection. The route is in the key because it determines which details are available. */
 export const nodeMachineQuery = (client: Client, connectionId: string, id: string, way: string) =>
   queryOptions({
-    // Apart from the node: that is asked again with each of its tasks.
+    // Not under the node's key, which is invalidated by every task change.
     queryKey: [...keys.connection(connectionId), 'machine', id, way],
     queryFn: ({ signal }) => client.nodes.machine({ connectionId, node: id }, { signal }),
     staleTime: 60_000,
@@ -121,7 +120,7 @@ export const nodeDiskQuery = (client: Client, connectionId: string, id: string) 
     retry: false,
   })
 
-/** The newest entries of the audit log, of one connection or of all. */
+/** The latest audit log entries for one connection, or for all if `connectionId` is null. */
 export const auditQuery = (client: Client, connectionId: string | null, limit = 200) =>
   queryOptions({
     queryKey: [...keys.audit(connectionId), limit],
@@ -129,7 +128,7 @@ export const auditQuery = (client: Client, connectionId: string | null, limit = 
       client.actions.audit(connectionId === null ? { limit } : { connectionId, limit }, { signal }),
   })
 
-/** Settings, CA, masked tokens of the swarm. Never a whole token: those are asked for without being kept. */
+/** Swarm settings, CA and masked join tokens. Full tokens are fetched separately and never cached. */
 export const swarmDetailsQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.swarm(connectionId), 'details'],
@@ -144,21 +143,21 @@ export const recoveryQuery = (client: Client, connectionId: string) =>
     staleTime: 0,
   })
 
-/** The managers as last seen: also while there is no link. */
+/** The last known managers. Available while disconnected. */
 export const knownManagersQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.swarm(connectionId), 'knownManagers'],
     queryFn: ({ signal }) => client.swarm.knownManagers({ connectionId }, { signal }),
   })
 
-/** The backups of this connection's swarm that are kept here, or all of them. */
+/** The locally stored backups of this swarm, or of all swarms if `connectionId` is null. */
 export const backupsQuery = (client: Client, connectionId: string | null) =>
   queryOptions({
     queryKey: [...keys.backups, connectionId],
     queryFn: ({ signal }) => client.swarm.backups(connectionId === null ? {} : { connectionId }, { signal }),
   })
 
-/** What a config holds, which never changes. */
+/** Configs are immutable, so the content never goes stale. */
 export const configQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'config', id],
@@ -166,28 +165,28 @@ export const configQuery = (client: Client, connectionId: string, id: string) =>
     staleTime: Infinity,
   })
 
-/** One network with what is attached to it, on every node that has a link. */
+/** A network and its attachments on all connected nodes. */
 export const networkQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'network', id],
     queryFn: ({ signal }) => client.networks.get({ connectionId, network: id }, { signal }),
   })
 
-/** Registry logins, kept here and of the docker CLI on this machine. */
+/** Registry credentials from Swarmdeck and from the local Docker CLI. */
 export const registriesQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.registries,
     queryFn: ({ signal }) => client.registries.list(undefined, { signal }),
   })
 
-/** Git servers whose login is kept. */
+/** Git servers with saved credentials. */
 export const gitLoginsQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.gitLogins,
     queryFn: ({ signal }) => client.apps.logins(undefined, { signal }),
   })
 
-/** Who may use the browser host; again and again, as it says when each was here. */
+/** The users of the browser host. Polled to keep their last-used times current. */
 export const peopleQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.people,
@@ -195,7 +194,7 @@ export const peopleQuery = (client: Client) =>
     refetchInterval: 15_000,
   })
 
-/** The always-on host, and whether it runs. */
+/** The always-on host and its status. */
 export const alwaysOnQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.alwaysOn,
@@ -203,14 +202,14 @@ export const alwaysOnQuery = (client: Client) =>
     refetchInterval: 15_000,
   })
 
-/** What is watched for, and who is told. */
+/** Alert rules and notification channels. */
 export const alertRulesQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.alertRules,
     queryFn: ({ signal }) => client.alerts.rules(undefined, { signal }),
   })
 
-/** When something is due, as it was typed, with its next times. */
+/** Parses a schedule and returns its next run times. */
 export const scheduleQuery = (client: Client, text: string, timeZone: string) =>
   queryOptions({
     queryKey: ['schedule', text, timeZone],
@@ -227,7 +226,7 @@ export const rulePreviewQuery = (client: Client, connectionId: string, rule: str
     retry: false,
   })
 
-/** What a rule by load would have done. @param when as JSON */
+/** Simulates an autoscaling rule against past metrics. @param when the trigger, as JSON */
 export const loadPreviewQuery = (
   client: Client,
   connectionId: string,
@@ -245,10 +244,10 @@ export const loadPreviewQuery = (
     retry: false,
   })
 
-/** How often the newest readings of a range are fetched: about once for each new one. */
+/** Roughly one refetch per new data point. */
 const freshMs = { '15m': 10_000, '1h': 30_000, '24h': 60_000, '7d': 300_000, '30d': 600_000 } as const
 
-/** Measured figures over time, of a node, a service or a stack. */
+/** The metrics history of a node, service or stack. */
 export const metricsQuery = (
   client: Client,
   connectionId: string,
@@ -261,7 +260,7 @@ export const metricsQuery = (
     refetchInterval: freshMs[range],
   })
 
-/** What was last read from the repositories of apps. */
+/** The most recently fetched commits of each app. */
 export const appCommitsQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.apps(connectionId), 'commits'],
@@ -277,7 +276,7 @@ export const appBuildsQuery = (client: Client, connectionId: string) =>
     refetchInterval: 5_000,
   })
 
-/** Error lines a minute of an app, of both versions where two run. */
+/** An app's error lines per minute, for both versions during a canary deployment. */
 export const appErrorsQuery = (client: Client, connectionId: string, app: string) =>
   queryOptions({
     queryKey: [...keys.apps(connectionId), 'errors', app],
@@ -287,9 +286,9 @@ export const appErrorsQuery = (client: Client, connectionId: string, app: string
   })
 
 /**
- * What a visitor of an app's address gets.
- * @param domain null: its published port
- * @param isRunning whether a task of it runs: what was answered before the first one did says nothing
+ * Checks the app's URL as a visitor would see it.
+ * @param domain null checks the published port
+ * @param isRunning part of the key, so that a result from before the first task started is not reused
  */
 export const siteQuery = (
   client: Client,
@@ -303,12 +302,12 @@ export const siteQuery = (
     queryFn: ({ signal }) =>
       client.apps.ask({ connectionId, app, ...(domain === null ? {} : { domain }) }, { signal }),
     staleTime: 60_000,
-    // Soon again while something is missing: it is being set up.
+    // Poll more often while the site fails, because it may still be starting up.
     refetchInterval: ({ state }) => (state.data?.status === 'ok' ? 600_000 : 20_000),
     retry: false,
   })
 
-/** Names of secrets and configs, to complete and to find: who creates one meanwhile finds it after a minute. */
+/** Secret and config names for autocomplete and search. New objects appear within a minute. */
 export const objectNamesQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'objectNames'],
@@ -325,7 +324,7 @@ export const objectNamesQuery = (client: Client, connectionId: string) =>
     retry: false,
   })
 
-/** Names of volumes. Nodes are asked one by one, which may take long: nothing waits for it. */
+/** Queries every node, which can be slow, so do not block rendering on it. */
 export const volumeNamesQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'volumeNames'],
@@ -340,7 +339,7 @@ export const volumeNamesQuery = (client: Client, connectionId: string) =>
     retry: false,
   })
 
-/** A log no longer changes once its build has ended. */
+/** The log of a finished build never changes. */
 export const appBuildLogQuery = (client: Client, connectionId: string, build: number) =>
   queryOptions({
     queryKey: [...keys.apps(connectionId), 'log', build],

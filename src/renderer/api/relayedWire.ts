@@ -1,15 +1,15 @@
-// The wire to the always-on host: the program on this computer carries its frames over SSH.
+// The transport to the always-on host. The local backend relays its frames over SSH.
 import type { Client } from '../../shared/contract/index.ts'
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import { WireListeners } from '../../shared/rpc/wire.ts'
 import { errorData } from './followStream.ts'
 import type { WireOpener } from './wire.ts'
 
-/** The service is being restarted or updated. */
+/** These errors also occur while the service restarts or updates. */
 const mayPass = ({ code, retryable }: AppError): boolean =>
   retryable || code === 'port.closed' || code === 'host.otherVersion'
 
-/** @param onTrouble told why the last try failed; null once one succeeds */
+/** @param onError receives the error of each failed attempt, and null after a success */
 export const relayedWire =
   (
     { alwaysOn }: Pick<Client, 'alwaysOn'>,
@@ -20,7 +20,7 @@ export const relayedWire =
     new Promise((resolve, reject) => {
       const listeners = new WireListeners()
       const stop = new AbortController()
-      const close = (reason = 'the always-on host does not answer'): void => {
+      const close = (reason = 'the always-on host is not responding'): void => {
         stop.abort()
         listeners.emitClose(reason)
       }
@@ -50,7 +50,7 @@ export const relayedWire =
           const data = errorData(error)
           const failure = AppError.fromData(data)
           onTrouble(data)
-          // A login that is refused again and again gets this computer banned.
+          // Stop retrying, because repeated failed logins can get this computer banned.
           reject(mayPass(failure) ? failure : new AppError('rpc.forbidden', data.message))
         })
         .finally(close)

@@ -1,4 +1,4 @@
-// Which Swarmdeck the pages show: the one on this computer, or its always-on host. The choice lasts over a restart.
+// Selects the Swarmdeck instance that the window shows: the local one or the always-on host. The choice survives restarts.
 import { createContext, useContext } from 'react'
 import type { Client } from '../../shared/contract/index.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
@@ -9,9 +9,8 @@ import { relayedWire } from './relayedWire.ts'
 
 export interface ShownHost {
   readonly name: string
-  /** The program on this computer. */
   readonly own: Client
-  /** Why the last try to reach the host failed. */
+  /** The error of the last connection attempt. */
   readonly trouble: LiveValue<AppErrorData | null>
 }
 
@@ -19,7 +18,7 @@ const key = 'swarmdeck.shownHost'
 const placeKey = (host: string | null): string => `swarmdeck.place.${host ?? ''}`
 
 export const ShownHostContext = createContext<ShownHost | null>(null)
-/** Null while the pages show the program on this computer. */
+/** Null while the window shows the local instance. */
 export const useShownHost = (): ShownHost | null => useContext(ShownHostContext)
 
 interface Connected {
@@ -64,11 +63,11 @@ function shareChoice({ localStorage, sessionStorage }: Page): void {
   else localStorage.removeItem(key)
 }
 
-/** For the way back. @param host its name; null for this computer */
+/** Saves the page to restore when switching back. @param host null for this computer */
 export const rememberPlace = (host: string | null, place: string): void =>
   sessionStorage.setItem(placeKey(host), place)
 
-/** Loads the pages anew, so that nothing of one Swarmdeck is taken for the other's. @param place by default, where it was left */
+/** Reloads the window so that no state leaks between instances. @param path defaults to the last page visited on that host */
 export function show(host: string | null, place = sessionStorage.getItem(placeKey(host)) ?? '/'): void {
   sessionStorage.setItem(key, host ?? '')
   shareChoice(window)

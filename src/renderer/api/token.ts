@@ -1,11 +1,10 @@
-// The browser host's token: it comes once in the address (`#token=…`), which is never sent to any server, and moves at
-// once into this origin's local storage, so that a link opened in another tab gets in. A cookie would be shared with every
-// other port of this machine, and a browser would send it without being asked.
+// The browser host's token arrives in the URL fragment (`#token=…`), which is never sent to a server. It is moved to local
+// storage so that other tabs can use it. A cookie would be shared with every other port on this host and sent automatically.
 const key = 'swarmdeck.token'
 
 /**
- * Takes the token out of the address, if it is there; else the one of this browser; null where there is none. With the token
- * the host may name the page to begin with (`?page=/c/…`), which then takes its place behind the #.
+ * Returns the token from the URL and removes it there, or else the stored token, or null. A start page that accompanies
+ * the token (`?page=/c/…`) becomes the new fragment.
  */
 export function takeToken(page: Pick<Window, 'location' | 'history' | 'localStorage'>): string | null {
   const { location, history, localStorage } = page

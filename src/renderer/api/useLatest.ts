@@ -1,4 +1,4 @@
-// The newest item of a stream of the program, kept open while the caller is on the screen.
+// Returns the latest item of an RPC stream, which stays open while the component is mounted.
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../shared/errors.ts'
 import { useApi } from './ApiProvider.tsx'
@@ -7,16 +7,16 @@ import { followStream } from './followStream.ts'
 export interface Latest<T> {
   /** null until the first item. */
   readonly value: T | null
-  /** What went wrong last; the value before it stays. */
+  /** The last error. `value` keeps the previous item. */
   readonly error: AppErrorData | null
 }
 
 interface Held<T> extends Latest<T> {
-  /** The stream that it came from: a value of an earlier one is none. */
+  /** Identifies the source stream, so that values from a previous stream are ignored. */
   readonly of: unknown
 }
 
-/** @param open opens the stream; another function is another stream, so wrap it in `useCallback` */
+/** @param open must be stable (use `useCallback`), because a new function opens a new stream */
 export function useLatest<T>(open: (signal: AbortSignal) => AsyncIterable<T>): Latest<T> {
   const { wire } = useApi()
   const [held, setHeld] = useState<Held<T>>({ of: open, value: null, error: null })

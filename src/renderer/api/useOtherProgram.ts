@@ -1,9 +1,9 @@
-// Two programs may share a data folder; one of them records figures and watches for alerts.
+// If two Swarmdeck processes share a data folder, only one of them records metrics and evaluates alerts.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from './ApiProvider.tsx'
 import { backgroundQuery } from './queries.ts'
 
-/** As in `the browser host`, where that does it instead of this program; null where this one does or will. */
+/** Names the other process that does this work, such as `the browser host`. Null if this process does or will do it. */
 export function useOtherProgram(): string | null {
   const { data } = useQuery(backgroundQuery(useClient()))
   if (data === undefined || data.here || data.by === null) return null

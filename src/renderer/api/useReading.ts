@@ -1,4 +1,4 @@
-// What every node is asked for over its link: read when somebody looks, again now and then and after what changes it.
+// Collects data from every node: on mount, periodically, and after actions that change it.
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { Client } from '../../shared/contract/index.ts'
@@ -10,9 +10,8 @@ import type { WireStatus } from './wireStatus.ts'
 import { pause } from '../../shared/util/pause.ts'
 
 export interface Reading<T> {
-  /** The last whole reading, or what is known of the first one; null before its first answer. */
+  /** The last complete result, or a partial result during the first scan. Null until the first response. */
   readonly reading: T | null
-  /** A reading is under way. */
   readonly isReading: boolean
   readonly error: AppErrorData | null
   readonly again: () => void
@@ -20,11 +19,11 @@ export interface Reading<T> {
 
 export interface ReadingOptions<T> {
   readonly connectionId: string
-  /** The same function as long as it reads the same. */
+  /** Must be referentially stable. */
   readonly read: (client: Client, signal: AbortSignal) => AsyncIterable<T>
-  /** What begins the kinds of actions that change it, as in `volume.`. */
+  /** The prefix of the action kinds that invalidate the data, such as `volume.`. */
   readonly changedBy: string
-  /** Milliseconds; null: not by itself. */
+  /** Null disables polling. */
   readonly everyMs: number | null
 }
 
@@ -45,7 +44,7 @@ export function useReading<T extends { readonly ended: boolean }>({
     )
     .map(({ id }) => id)
     .join()
-  // A press on "Read again" and the end of a change are occasions to read, though nothing of them is read from.
+  // Only an effect dependency: a manual refresh or a finished action triggers a new scan.
   const occasion = `${round} ${changes}`
   useEffect(() => {
     const stop = new AbortController()
@@ -60,7 +59,7 @@ export function useReading<T extends { readonly ended: boolean }>({
   return { ...held, again: () => setRound((before) => before + 1) }
 }
 
-/** A later reading takes the place of the one before once it is whole: rows do not vanish while nodes are asked again. */
+/** Keeps the previous result until the next is complete, so that rows do not disappear during a refresh. */
 export function shown<T extends { readonly ended: boolean }>(before: T | null, next: T): T {
   if (before === null || !before.ended || next.ended) return next
   return before
@@ -76,7 +75,7 @@ interface Keeping<T> {
   readonly fail: (error: AppErrorData) => void
 }
 
-/** Once, or again and again until `signal` aborts. */
+/** Scans once if `intervalMs` is null, and otherwise until `signal` aborts. */
 async function keepReading<T>(
   { wire, read, everyMs, begin, see, fail }: Keeping<T>,
   signal: AbortSignal,

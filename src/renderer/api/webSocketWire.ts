@@ -1,10 +1,10 @@
-// The wire to the browser host. The token travels as a subprotocol: an address would end up in logs.
+// The transport to the browser host. The token is sent as a subprotocol, because URLs end up in logs.
 import { AppError } from '../../shared/errors.ts'
 import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
 
 /**
- * Opens it on the origin of `page`, which is this one where it is left out. Rejects with `rpc.forbidden` where the token is wrong, with `rpc.disconnected`
- * where nobody answers.
+ * Connects to the origin of `page`. Rejects with `rpc.forbidden` for an invalid token, or `rpc.disconnected` if the server
+ * does not respond.
  */
 export function openWebSocketWire(
   token: string,
@@ -21,7 +21,7 @@ export function openWebSocketWire(
 
     socket.addEventListener('open', () => {
       resolve({
-        // A socket that is closing drops what it is given, which is what a wire promises.
+        // A closing socket discards frames, which the transport contract allows.
         send: (frame) => socket.send(frame),
         onMessage: (listener) => listeners.onMessage(listener),
         onClose: (listener) => listeners.onClose(listener),
@@ -36,24 +36,24 @@ export function openWebSocketWire(
     })
     socket.addEventListener('close', (event) => {
       signal.removeEventListener('abort', giveUp)
-      listeners.emitClose(event.reason === '' ? 'the program does not answer' : event.reason)
-      // Of no effect where it was open before.
+      listeners.emitClose(event.reason === '' ? 'Swarmdeck is not responding' : event.reason)
+      // This has no effect if the socket had already opened.
       void whyRefused(token, page).then(reject)
     })
   })
 }
 
-/** A WebSocket tells nothing about why it was refused; a plain request with the same token does. */
+/** The WebSocket API hides the HTTP status, so this sends a plain request with the same token. */
 async function whyRefused(token: string, page: string): Promise<AppError> {
   try {
     const answer = await fetch(new URL('/api/connections', page), {
       headers: { authorization: `Bearer ${token}` },
     })
     if (answer.status === 401 || answer.status === 403) {
-      return new AppError('rpc.forbidden', 'The running program does not know the token of this page.')
+      return new AppError('rpc.forbidden', 'Swarmdeck does not recognize this page’s access token.')
     }
   } catch {
-    // Nobody answers at all: the same as a line that broke.
+    // Treat an unreachable server as a lost connection.
   }
-  return new AppError('rpc.disconnected', 'The program does not answer.')
+  return new AppError('rpc.disconnected', 'Swarmdeck is not responding.')
 }

@@ -1,11 +1,11 @@
-// Chooses how this page reaches the program: IPC under the desktop shell, else a WebSocket with the token.
+// Selects the transport: IPC in the desktop app, and otherwise a WebSocket with the access token.
 import { AppError } from '../../shared/errors.ts'
 import type { Wire } from '../../shared/rpc/wire.ts'
 import { openIpcWire } from './ipcWire.ts'
 import { takeToken } from './token.ts'
 import { openWebSocketWire } from './webSocketWire.ts'
 
-/** Opens one wire; called again after it broke. Rejects with `rpc.forbidden` where trying again cannot help. */
+/** Called for each connection attempt. Rejects with `rpc.forbidden` if retrying cannot help. */
 export type WireOpener = (signal: AbortSignal) => Promise<Wire>
 
 export function chooseWire(page: Window): WireOpener {
@@ -14,6 +14,6 @@ export function chooseWire(page: Window): WireOpener {
   const token = takeToken(page)
   return (signal) =>
     token === null
-      ? Promise.reject(new AppError('rpc.forbidden', 'This address holds no token.'))
+      ? Promise.reject(new AppError('rpc.forbidden', 'This URL does not contain an access token.'))
       : openWebSocketWire(token, signal)
 }

@@ -1,11 +1,11 @@
-// How the page's own line to the program stands, as the frame shows it.
+// The status of the renderer's connection to the backend.
 import type { AppErrorData } from '../../shared/errors.ts'
 
 export type WireStatus =
-  /** The first contact is being made. */
+  /** The initial connection is in progress. */
   | { readonly state: 'connecting' }
   | { readonly state: 'open' }
-  /** It was open and is being restored; the time of the next try where one is planned. */
+  /** Reconnecting. `nextTryAt` is set if a retry is scheduled. */
   | { readonly state: 'lost'; readonly nextTryAt: string | null }
-  /** The token is missing or wrong: trying again unchanged cannot help. */
+  /** The token is missing or invalid, so retrying cannot help. */
   | { readonly state: 'refused'; readonly error: AppErrorData }

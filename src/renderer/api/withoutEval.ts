@@ -1,6 +1,5 @@
-// What `zod` means in the page (see the alias in electron.vite.config.ts): the same, told not to compile schemas with
-// `new Function`, which the page's content security policy forbids and would report. An alias rather than a first import,
-// because the order of modules does not survive the splitting into chunks.
+// The renderer's `zod` alias (see electron.vite.config.ts). It disables schema compilation with `new Function`, which
+// violates the content security policy. An alias is needed because code splitting does not preserve import order.
 import { z } from 'zod/v4'
 
 z.config({ jitless: true })

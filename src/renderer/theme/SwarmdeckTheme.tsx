@@ -1,4 +1,4 @@
-// Puts the theme around the app. The scheme follows the system unless the user chose one (Mantine keeps the choice).
+// The theme provider. The color scheme follows the system unless the user has chosen one, which Mantine saves.
 import { MantineProvider, type MantineColorScheme } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { SharedTooltip } from '../ui/SharedTooltip.tsx'
@@ -7,12 +7,11 @@ import { theme } from './theme.ts'
 
 export interface SwarmdeckThemeProps {
   readonly children: ReactNode
-  /** Only for tests and pictures: holds the scheme fixed. */
+  /** For tests and screenshots. */
   readonly forceScheme?: 'light' | 'dark'
   readonly defaultScheme?: MantineColorScheme
 }
 
-/** MantineProvider with theme, roles and both schemes. */
 export function SwarmdeckTheme({ children, forceScheme, defaultScheme = 'auto' }: SwarmdeckThemeProps) {
   return (
     <MantineProvider

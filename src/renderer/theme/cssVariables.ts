@@ -4,7 +4,7 @@ import { roles } from './roles.ts'
 
 type Scheme = 'light' | 'dark'
 
-/** Emits `--sd-*` for every role and the Mantine variables that carry text, borders and grounds. */
+/** Emits `--sd-*` for every color role, and overrides Mantine's text, border and background variables. */
 export const cssVariablesResolver: CSSVariablesResolver = () => ({
   variables: { '--mantine-line-height': '20px' },
   light: { ...roleVariables('light'), ...shadows.light, ...mantineVariables },

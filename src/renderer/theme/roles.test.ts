@@ -1,4 +1,4 @@
-// Contrast of every pair that carries text or a boundary, in both schemes, by the WCAG formula.
+// Checks the WCAG contrast of text and borders in both color schemes.
 import { describe, expect, it } from 'vitest'
 import { roles, type Role } from './roles.ts'
 
@@ -29,15 +29,15 @@ const text: ReadonlyArray<readonly [Role, Role]> = [
 ]
 
 describe.each<Scheme>(['light', 'dark'])('the %s scheme', (scheme) => {
-  it.each(text)('lets %s be read on %s (4.5:1)', (ink, ground) => {
+  it.each(text)('has 4.5:1 contrast for %s on %s', (ink, ground) => {
     expect(contrast(roles[ink][scheme], roles[ground][scheme])).toBeGreaterThanOrEqual(4.5)
   })
 
-  it('lets the borders of inputs be seen (3:1)', () => {
+  it('has 3:1 contrast for input borders', () => {
     expect(contrast(roles.control[scheme], roles.surface[scheme])).toBeGreaterThanOrEqual(3)
   })
 
-  it('lets the lines of charts be seen (3:1)', () => {
+  it('has 3:1 contrast for chart lines', () => {
     for (const chart of ['chart-1', 'chart-2', 'chart-3', 'chart-4', 'chart-5', 'chart-6'] as const) {
       expect(contrast(roles[chart][scheme], roles.surface[scheme])).toBeGreaterThanOrEqual(3)
     }

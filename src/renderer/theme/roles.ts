@@ -1,13 +1,12 @@
-// The colour of every role in both schemes. The one place where a colour is written down; all else names a role.
+// The light and dark color of every role. Components refer to roles instead of literal colors.
 
-/** A pair of colours: what a role is in the light and in the dark scheme. */
 interface Pair {
   readonly light: string
   readonly dark: string
 }
 const pair = (light: string, dark: string): Pair => ({ light, dark })
 
-/** Role to colour. The name becomes the CSS variable `--sd-<name>`. */
+/** Each role becomes the CSS variable `--sd-<name>`. */
 export const roles = {
   canvas: pair('#F4F7F8', '#10171A'),
   surface: pair('#FFFFFF', '#172023'),
@@ -60,5 +59,5 @@ export const roles = {
 
 export type Role = keyof typeof roles
 
-/** The CSS value that resolves to a role in the scheme of the page. */
+/** Resolves to the role's color in the active scheme. */
 export const role = (name: Role): string => `var(--sd-${name})`

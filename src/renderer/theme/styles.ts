@@ -1,5 +1,5 @@
-// Every global style sheet, in the order they must load. Imported once, by main.tsx. Mantine's come in their cascade
-// layer (`.layer.css`), so that the CSS modules beside the components win without tricks.
+// The global style sheets in load order, imported once by main.tsx. Mantine's use a cascade layer (`.layer.css`), so CSS
+// modules override them regardless of specificity.
 import '@fontsource-variable/inter/index.css'
 import '@fontsource-variable/jetbrains-mono/index.css'
 import '@mantine/core/styles.layer.css'

@@ -1,4 +1,4 @@
-// The Mantine theme: scales, palettes, and how each component of Mantine is dressed.
+// The Mantine theme: scales, palettes and component defaults.
 import {
   ActionIcon,
   Badge,
@@ -195,14 +195,14 @@ export const theme = createTheme({
     Modal: Modal.extend({
       defaultProps: {
         centered: true,
-        // The page as a whole never scrolls, and the lock has Chromium work out all its styles again.
+        // The document never scrolls, and locking it makes Chromium recalculate all styles.
         lockScroll: false,
         radius: 'lg',
         size: 520,
         overlayProps: { color: 'var(--sd-overlay)', backgroundOpacity: 1, className: classes.overlay ?? '' },
         transitionProps: { transition: 'pop', duration: 120 },
         closeButtonProps: { 'aria-label': 'Close' },
-        // Within a dialog it is no banner of the page.
+        // Prevents the dialog header from becoming a banner landmark.
         attributes: { header: { role: 'presentation' } },
       },
       classNames: {

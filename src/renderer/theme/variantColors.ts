@@ -1,9 +1,8 @@
-// Which colours a control's variant gets. Mantine's autoContrast looks at the light shade only and would put white on
-// the bright dark teal (2.3:1), so filled and subtle name their roles here.
+// Colors for control variants. Mantine's autoContrast only checks the light shade, and would put white text on the dark
+// scheme's bright teal (2.3:1), so the variants use color roles explicitly.
 import { defaultVariantColorsResolver, type VariantColorsResolver } from '@mantine/core'
 import { role } from './roles.ts'
 
-/** Filled, subtle, light, default and outline from the roles; anything else as Mantine has it. */
 export const variantColorResolver: VariantColorsResolver = (input) => {
   const plain = '1px solid transparent'
   const isRed = input.color === 'red'

@@ -1,11 +1,11 @@
-// "Add port", "Add label": one more line in a list of fields, which gets the focus.
+// A button such as "Add port" that appends a row to a list of fields and focuses it.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
 import { flushSync } from 'react-dom'
 
 export interface AddButtonProps {
-  /** Adds the line to the state that is drawn. */
+  /** Must add the row with a synchronous state update. */
   readonly onAdd: () => void
   readonly disabled?: boolean
   readonly size?: 'xs' | 'sm'

@@ -1,10 +1,10 @@
-// Something that waits for a decision, without being an error: what is so, what follows from it, and the ways on.
+// A notice that needs a decision but is not an error. It shows the situation, its consequences and possible actions.
 import type { ReactNode } from 'react'
 import { StatusGlyph } from './StatusGlyph.tsx'
 import classes from './Notice.module.css'
 
 export interface AttentionNoticeProps {
-  /** `hold`: left in the middle on purpose or by accident. `warn`: something may go wrong from here. */
+  /** `hold`: something is paused or was interrupted. `warn`: something may go wrong. */
   readonly tone: 'hold' | 'warn'
   readonly title: string
   readonly children?: ReactNode
@@ -16,9 +16,9 @@ export function AttentionNotice({ tone, title, children, actions }: AttentionNot
   return (
     <div className={classes.notice} data-tone={tone} role="status">
       <StatusGlyph status={tone} size={16} />
-      <div className={classes.words}>
-        <p className={classes.what}>{title}</p>
-        {children !== undefined && <div className={classes.why}>{children}</div>}
+      <div className={classes.content}>
+        <p className={classes.title}>{title}</p>
+        {children !== undefined && <div className={classes.detail}>{children}</div>}
         {actions !== undefined && <div className={classes.actions}>{actions}</div>}
       </div>
     </div>

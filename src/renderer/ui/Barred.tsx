@@ -1,9 +1,9 @@
-// Disables all buttons and fields within, where whoever looks may not use them. Links go on working.
+// Disables all nested buttons and fields that the user is not allowed to use. Links still work.
 import type { ReactNode } from 'react'
 import classes from './DisabledReason.module.css'
 
 export interface BarredProps {
-  /** Shown on hover, and told to screen readers; null: all of them work. */
+  /** Shown on hover and to screen readers. Null enables the controls. */
   readonly reason: string | null
   readonly children: ReactNode
 }
@@ -11,7 +11,7 @@ export interface BarredProps {
 export function Barred({ reason, children }: BarredProps) {
   if (reason === null) return children
   return (
-    <fieldset disabled title={reason} className={classes.barred}>
+    <fieldset disabled title={reason} className={classes.fieldset}>
       <legend className={classes.hidden}>{reason}</legend>
       {children}
     </fieldset>

@@ -1,4 +1,4 @@
-// Each changed field of a spec with its value now and after.
+// Lists the changed fields of a spec with their old and new values.
 import type { PlanField } from '../../shared/model/stack.ts'
 import classes from './ChangedSettings.module.css'
 import { imageParts } from './format.ts'
@@ -42,7 +42,7 @@ export function ChangedSettings({ fields }: { readonly fields: readonly PlanFiel
   )
 }
 
-/** Of two versions of one image, the versions. */
+/** If only the image tag changed, shows just the tags. */
 function shortened({ name, now, after }: PlanField): readonly [string | null, string | null] {
   if (name !== 'image' || now === null || after === null) return [now, after]
   const [was, is] = [imageParts(now), imageParts(after)]

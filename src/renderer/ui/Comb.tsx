@@ -1,4 +1,4 @@
-// Tasks drawn as comb cells: each cell is one task. Above 200 a bar by phase, because cells could not be told apart.
+// Draws one hexagon per task. Above 200 tasks the cells would be too small, so it shows a bar by phase instead.
 import { useElementSize } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
 import type { TaskPhase } from '../../shared/model/task.ts'
@@ -16,19 +16,18 @@ export interface CombTask {
 
 export interface CombProps<Task> {
   readonly tasks: readonly Task[]
-  /** What hovering shows, where that is more than the name. */
+  /** The tooltip. Defaults to the task name. */
   readonly tip?: (task: Task) => string
   /** 9.2 on nodes (default), 7.1 on cards. */
   readonly radius?: number
-  /** Pixels to lay out in; measured where left out. */
+  /** The available width in pixels. Measured if omitted. */
   readonly width?: number
-  /** What the tasks are, for screen readers, as in `Tasks of node4`. */
+  /** The accessible name, such as `Tasks of node4`. */
   readonly label: string
-  /** The page that a click on a cell opens. Keyboard users reach the same through the lists that the comb stands beside. */
+  /** The page that a cell links to. Keyboard users reach the same pages through the adjacent lists. */
   readonly href?: (task: Task) => string | undefined
 }
 
-/** The tasks of a node, service or cluster, one cell each. */
 export function Comb<Task extends CombTask>({
   tasks,
   tip,

@@ -1,4 +1,4 @@
-// One cell of a comb: a task in its phase. Drawn within an SVG.
+// One task's hexagon. Must be rendered inside an SVG.
 import type { ReactNode } from 'react'
 import type { TaskPhase } from '../../shared/model/task.ts'
 import { hexagonPath } from './hexagon.ts'
@@ -11,7 +11,7 @@ export interface CombCellProps {
   readonly radius: number
 }
 
-/** A hexagon with the mark of its phase; marks vanish under radius 6, where they could not be read. */
+/** The phase icon is omitted below radius 6, where it would be illegible. */
 export function CombCell({ phase, x, y, radius }: CombCellProps) {
   const isOutlined = phase === 'starting' || phase === 'pending' || phase === 'ended' || phase === 'complete'
   const inset = isOutlined ? 0.7 : 0

@@ -1,4 +1,4 @@
-// The legend of a comb, with counts: it stands in the head of the panel that shows the comb.
+// The legend for a honeycomb, with a count for each phase that occurs. Shown in the panel header.
 import { CombCell } from './CombCell.tsx'
 import { formatCount } from './format.ts'
 import { phaseOrder, type PhaseCounts } from './phases.ts'
@@ -9,7 +9,6 @@ export interface CombLegendProps {
   readonly counts: PhaseCounts
 }
 
-/** One entry a phase that occurs: cell, word, count. */
 export function CombLegend({ counts }: CombLegendProps) {
   return (
     <ul className={classes.legend}>

@@ -1,18 +1,17 @@
-// The docker command line(s) that would do the same, ready to copy. The `$` cannot be selected; a comment has none.
+// Shows the equivalent Docker commands with a copy button. The `$` prompt is not selectable and is omitted for comments.
 import { CopyButton } from './CopyButton.tsx'
 import classes from './CommandLine.module.css'
 
 export interface CommandLineProps {
   readonly commands: readonly string[] | string
-  /** Names the region for screen readers; `Docker command` where left out. */
+  /** The accessible name. */
   readonly label?: string
-  /** Long lines go on below instead of scrolling: where all of them are to be read. */
+  /** Wraps long lines instead of scrolling them. */
   readonly wrap?: boolean
-  /** Shows the first command and how many follow; copying takes all of them. */
+  /** Shows only the first command and a count. Copying still includes all commands. */
   readonly folded?: boolean
 }
 
-/** Sunken, mono, one line a command; copying takes all of them. */
 export function CommandLine({
   commands,
   label = 'Docker command',
@@ -25,7 +24,7 @@ export function CommandLine({
   const shown = folded && lines.length > 2 ? [first, `# and ${lines.length - 1} more lines`] : lines
   return (
     <div className={classes.line} role="group" aria-label={label}>
-      {/* Scrolls where a line is long, so it can be reached with the keyboard. */}
+      {/* Focusable so that long lines can be scrolled with the keyboard. */}
       <pre className={classes.text} data-wrap={wrap || undefined} tabIndex={0}>
         {shown.map((line, index) => (
           <code key={index} className={line.startsWith('#') ? classes.comment : classes.command}>

@@ -1,4 +1,4 @@
-// A question as a dialog of its own. Actions on the cluster open theirs through `useAct`.
+// A standalone confirmation dialog. Cluster actions open theirs through `useActionDialog`.
 import { Modal } from '@mantine/core'
 import { ConfirmForm, type ConfirmFormProps } from './ConfirmForm.tsx'
 
@@ -9,7 +9,6 @@ export interface ConfirmDialogProps extends ConfirmFormProps {
   readonly size?: number
 }
 
-/** See `ConfirmForm` for what stands in it. */
 export function ConfirmDialog({ opened, title, size = 520, ...form }: ConfirmDialogProps) {
   return (
     <Modal opened={opened} onClose={form.onClose} title={title} size={size} withCloseButton={false}>

@@ -1,5 +1,5 @@
-// What stands in a dialog that asks before something happens: consequences computed from the live state, the command, a
-// typed name where it cannot be undone. Focus goes to the field, else to the safe button, never to a destructive one.
+// The body of a confirmation dialog: the consequences, the command and, for irreversible actions, a name to type. Initial
+// focus goes to a field or to Cancel, never to a destructive button.
 import { Button, TextInput } from '@mantine/core'
 import {
   useEffect,
@@ -21,44 +21,43 @@ import classes from './ConfirmDialog.module.css'
 
 export interface ConfirmFormProps {
   readonly onClose: () => void
-  /** Told what was typed; empty where no name is asked for. */
+  /** Receives the typed name, or an empty string if none is required. */
   readonly onConfirm: (typed: string) => void
   readonly intro?: ReactNode
   readonly consequences?: readonly Consequence[]
-  /** Settings that change, with their values now and after. */
+  /** The changed settings with their old and new values. */
   readonly changed?: readonly PlanField[]
   readonly commands?: readonly string[]
-  /** There may be many: only the first is shown. */
+  /** Shows only the first command. */
   readonly foldCommands?: boolean
-  /** The name to type before the button works; null: none. */
+  /** The name that the user must type to enable the confirm button. */
   readonly typedName?: string | null
-  /** Faint, bottom left, as in `Can be undone with Promote`. */
+  /** A footer note, such as `Can be undone with Promote`. */
   readonly note?: string | null
-  /** Verb and thing. */
+  /** The confirm button's label: a verb and its object. */
   readonly confirm: string
   readonly destructive?: boolean
-  /** Runs: the buttons wait. */
+  /** Shows a loading state while the action runs. */
   readonly busy?: boolean
-  /** Why the button does not work now, said in the note's place; null: it works. */
+  /** Disables the confirm button and replaces the note with this reason. */
   readonly blocked?: string | null
-  /** The button waits without a word, because a field says what is wrong or the state is still being read. */
+  /** Disables the confirm button without a reason, for example while loading or while a field shows an error. */
   readonly waiting?: boolean
-  /** It waits only for an answer that is on its way: Enter is kept for it. */
+  /** The button is only waiting for a response. Pressing Enter queues the confirmation. */
   readonly coming?: boolean
   readonly error?: AppErrorData | null
   readonly errorTitle?: string
   readonly errorAction?: ReactNode
-  /** Beneath the error: what goes on past it. */
+  /** Shown below the error, for ways to continue despite it. */
   readonly afterError?: ReactNode
-  /** Fields that the intro and the consequences follow from: above them, so that new words do not push them down. */
+  /** Fields that affect the intro and consequences. They come first so that they do not move when that text changes. */
   readonly fields?: ReactNode
   /** Other fields, between the consequences and the command. The first with `data-autofocus` gets the focus. */
   readonly children?: ReactNode
-  /** True where `fields` or `children` hold the field to focus. */
+  /** Set if `fields` or `children` contains the field to focus. */
   readonly hasField?: boolean
 }
 
-/** The one shape of a question. */
 export function ConfirmForm({
   onClose,
   onConfirm,
@@ -87,20 +86,20 @@ export function ConfirmForm({
   const foot = useSteadyDialog()
   const isNamed = typedName === null || typed.trim() === typedName
   const canConfirm = isNamed && !busy && !waiting && blocked === null
-  // Enter right after typing, before what it would do is computed.
+  // True if the user pressed Enter before the preview was ready.
   const [isKept, setKept] = useState(false)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     if (canConfirm) onConfirm(typed)
   }
-  // A browser drops Enter while the form's button is disabled.
+  // Browsers ignore Enter while the submit button is disabled.
   const keepEnter = (event: KeyboardEvent) => {
     const isField = event.target instanceof HTMLInputElement && event.target.type !== 'checkbox'
     if (event.key !== 'Enter' || !isField || !coming || busy || blocked !== null) return
     event.preventDefault()
     setKept(true)
   }
-  // What turns out to do harm is looked at first.
+  // A queued Enter never confirms a destructive action, because the user has not seen its preview.
   const isAgreed = isKept && !coming && canConfirm && !destructive
   if (isKept && !coming && !isAgreed) setKept(false)
   const confirmKept = useEffectEvent(() => onConfirm(typed))

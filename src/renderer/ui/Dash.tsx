@@ -1,8 +1,8 @@
-// An empty value: a faint dash, named for screen readers.
+// A dimmed dash for an empty value, with a label for screen readers.
 import classes from './Dash.module.css'
 
 export interface DashProps {
-  /** What is not there, as in `no ports`. */
+  /** For example, `no ports`. */
   readonly label: string
 }
 
@@ -14,11 +14,11 @@ export function Dash({ label }: DashProps) {
   )
 }
 
-/** The dash of a value that could not be read: why stands in a tooltip that also opens on focus. */
+/** A dash for a value that could not be read. A tooltip shows the reason on hover and focus. */
 export function UnknownValue({ reason }: { readonly reason: string }) {
   return (
-    // A button, so that the keyboard reaches it in a table, where only controls of the active row take the focus.
-    <button type="button" className={classes.unknown} data-tip={reason} aria-label={`Not known: ${reason}`}>
+    // A button makes it reachable by keyboard in tables, where only the active row's controls are focusable.
+    <button type="button" className={classes.unknown} data-tip={reason} aria-label={`Unknown: ${reason}`}>
       –
     </button>
   )

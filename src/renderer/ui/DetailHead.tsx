@@ -1,4 +1,4 @@
-// The title row of one object: where it belongs, its name, its status, since when, and what can be done with it.
+// The header of a detail page: breadcrumbs, name, status and actions.
 import { IconChevronRight } from '@tabler/icons-react'
 import { Fragment, type ReactNode } from 'react'
 import { Link } from 'react-router'
@@ -10,9 +10,9 @@ interface Crumb {
 }
 
 export interface DetailHeadProps {
-  /** The list it belongs to, as in Services. */
+  /** The object's list page, such as Services. */
   readonly crumb: Crumb
-  /** What stands between that and the object, as a task's service. */
+  /** An intermediate breadcrumb, such as a task's service. */
   readonly parent?: Crumb
   readonly title: ReactNode
   /** A `Pill`. */
@@ -23,7 +23,7 @@ export interface DetailHeadProps {
   readonly actions?: ReactNode
 }
 
-/** Crumb, name, pill, note; actions at the right. The page's one `h1`. */
+/** Renders the page's only `h1`. */
 export function DetailHead({ crumb, parent, title, pill, tabs, note, actions }: DetailHeadProps) {
   return (
     <header className={classes.head}>

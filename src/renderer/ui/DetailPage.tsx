@@ -7,7 +7,7 @@ import { LoadError, Page, type LoadErrorProps, type PageProps } from './Page.tsx
 import classes from './DetailPage.module.css'
 
 export interface DetailPageProps extends PageProps, LoadErrorProps {
-  /** A `DetailHead`. */
+  /** A `DetailHeader`. */
   readonly head?: ReactNode
   /** The text to show while loading. An error replaces it. */
   readonly loading?: string | null

@@ -1,4 +1,4 @@
-// Why a control is disabled: it keeps its place, and a tooltip that also opens on focus says why.
+// Disables a control and explains why in a tooltip that opens on hover and focus.
 import { Tooltip } from '@mantine/core'
 import { cloneElement, useId, type MouseEvent, type ReactElement } from 'react'
 import classes from './DisabledReason.module.css'
@@ -12,16 +12,13 @@ interface Disableable {
 }
 
 export interface DisabledReasonProps {
-  /** null: the control works. */
+  /** Null leaves the control enabled. */
   readonly reason: string | null
   /** One Mantine control (Button, ActionIcon). */
   readonly children: ReactElement<Disableable>
 }
 
-/**
- * Leaves the control focusable (aria-disabled), so that keyboard and screen reader users learn the reason too; a press
- * does nothing.
- */
+/** Uses aria-disabled so that the control stays focusable for keyboard and screen reader users. Clicks are ignored. */
 export function DisabledReason({ reason, children }: DisabledReasonProps) {
   const id = useId()
   if (reason === null) return children

@@ -1,4 +1,4 @@
-// An empty page teaches: three hollow cells, a title, one sentence, one button.
+// The placeholder for an empty list: an illustration, a title, one sentence and one button.
 import type { ReactNode } from 'react'
 import { hexagonPath } from './hexagon.ts'
 import classes from './EmptyState.module.css'
@@ -6,13 +6,11 @@ import classes from './EmptyState.module.css'
 export interface EmptyStateProps {
   readonly title: string
   readonly children: ReactNode
-  /** One button. */
   readonly action?: ReactNode
-  /** Where it is the whole page, its title is the page's `h1`. */
+  /** Renders the title as the page's `h1`. */
   readonly isPage?: boolean
 }
 
-/** Stands where rows would be. */
 export function EmptyState({ title, children, action, isPage = false }: EmptyStateProps) {
   const Title = isPage ? 'h1' : 'h2'
   return (

@@ -1,4 +1,4 @@
-// An error: what happened, why, and what next. Retry where trying again can help, a better way where there is one.
+// Shows an error with its cause and hint, and optionally a retry button or another action.
 import { Button } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
@@ -9,23 +9,22 @@ import classes from './Notice.module.css'
 
 export interface ErrorNoticeProps {
   readonly error: AppErrorData
-  /** What could not be done, as in `Volumes of node6 could not be read.`; the error's message alone where left out. */
+  /** What failed, such as `Volumes of node6 could not be read.` Defaults to the error's message. */
   readonly title?: string | undefined
   readonly onRetry?: (() => void) | undefined
   readonly retryLabel?: string
-  /** A better way, as in a button `Choose login`. */
+  /** An additional button that helps to fix the error. */
   readonly action?: ReactNode
 }
 
-/** Soft red ground; announced to screen readers when it appears. */
 export function ErrorNotice({ error, title, onRetry, retryLabel = 'Retry', action }: ErrorNoticeProps) {
   return (
     <div className={classes.notice} data-tone="bad" role="alert" data-code={error.code}>
       <StatusGlyph status="bad" size={16} />
-      <div className={classes.words}>
-        <p className={classes.what}>{title ?? error.message}</p>
-        {title !== undefined && <p className={classes.why}>{error.message}</p>}
-        <p className={classes.why}>{error.hint}</p>
+      <div className={classes.content}>
+        <p className={classes.title}>{title ?? error.message}</p>
+        {title !== undefined && <p className={classes.detail}>{error.message}</p>}
+        <p className={classes.detail}>{error.hint}</p>
         <div className={classes.actions}>
           {onRetry !== undefined && (
             <Button
@@ -44,7 +43,7 @@ export function ErrorNotice({ error, title, onRetry, retryLabel = 'Retry', actio
   )
 }
 
-/** What goes to the clipboard: enough for an issue, and never a secret (`details` holds none). */
+/** The text to copy into a bug report. `details` never contains secrets. */
 export function errorReport(error: AppErrorData, title?: string): string {
   const lines = [
     ...(title === undefined ? [] : [title]),

@@ -1,4 +1,4 @@
-// Facets: the state of rows as a joined group with counts, every other property as a dashed menu until it is set.
+// Table filters: a button group with counts for the status, and dropdown menus for other properties.
 import { Button, Menu } from '@mantine/core'
 import { IconChevronDown } from '@tabler/icons-react'
 import { Fragment, type ReactNode } from 'react'
@@ -7,25 +7,24 @@ import classes from './FacetGroup.module.css'
 
 export interface FacetOption {
   readonly value: string
-  /** May hold a `StatusWord`; plain text otherwise. */
+  /** Plain text or a `StatusLabel`. */
   readonly label: ReactNode
   readonly count: number
 }
 export interface FacetGroupProps {
-  /** As in `Status`. */
   readonly label: string
   readonly options: readonly FacetOption[]
-  /** Empty: all. */
+  /** Empty means no filter. */
   readonly selected: readonly string[]
   readonly onChange: (selected: readonly string[]) => void
-  /** How many rows there are without this facet. */
+  /** The row count without this filter. */
   readonly total: number
 }
 
 const toggled = (selected: readonly string[], value: string): readonly string[] =>
   selected.includes(value) ? selected.filter((each) => each !== value) : [...selected, value]
 
-/** Joined buttons: All, then one a value; several may be pressed. */
+/** An All button followed by one button per value. Several values can be selected. */
 export function FacetGroup({ label, options, selected, onChange, total }: FacetGroupProps) {
   return (
     <div className={classes.group} role="group" aria-label={label}>
@@ -52,7 +51,7 @@ export function FacetGroup({ label, options, selected, onChange, total }: FacetG
   )
 }
 
-/** One property as a menu of ticks; dashed until something is chosen. */
+/** A checkbox menu for one property. Its border is dashed until a value is selected. */
 export function FacetMenu(facet: FacetChoice) {
   const { label, options, selected } = facet
   const [only] = selected
@@ -67,7 +66,7 @@ export function FacetMenu(facet: FacetChoice) {
   )
 }
 
-/** What a narrow toolbar has no room for, in one menu. */
+/** An overflow menu for filters that do not fit in the toolbar. */
 export function MoreFacets({ facets }: { readonly facets: readonly FacetChoice[] }) {
   if (facets.length === 0) return null
   return (
@@ -83,7 +82,7 @@ export function MoreFacets({ facets }: { readonly facets: readonly FacetChoice[]
 }
 
 export interface FacetChoice extends Omit<FacetGroupProps, 'total' | 'options'> {
-  /** Asked for when the menu opens: there may be thousands. */
+  /** Computed lazily, because there may be thousands. */
   readonly options: () => readonly FacetOption[]
 }
 
@@ -118,7 +117,7 @@ function FacetItems({ options: read, selected, onChange }: FacetChoice) {
   const options = read()
   return (
     <>
-      {options.length === 0 && <Menu.Label>Nothing to choose from</Menu.Label>}
+      {options.length === 0 && <Menu.Label>No options</Menu.Label>}
       {options.map((option) => (
         <Menu.CheckboxItem
           key={option.value}

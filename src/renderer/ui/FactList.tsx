@@ -1,4 +1,3 @@
-// Facts below each other: label left, value right of it. Groups of them make a settings view.
 import type { Fact } from './FactStrip.tsx'
 import classes from './FactList.module.css'
 
@@ -6,7 +5,7 @@ export interface FactListProps {
   readonly facts: readonly Fact[]
 }
 
-/** A definition list in two columns. */
+/** A two-column list of labels and values. */
 export function FactList({ facts }: FactListProps) {
   return (
     <dl className={classes.list}>

@@ -1,4 +1,3 @@
-// The facts of an object in one strip: label above value.
 import type { ReactNode } from 'react'
 import classes from './FactStrip.module.css'
 
@@ -10,7 +9,7 @@ export interface FactStripProps {
   readonly facts: readonly Fact[]
 }
 
-/** Label 11 px above value 13 px, side by side; wraps where it is narrow. */
+/** A wrapping row of properties, each with its label above its value. */
 export function FactStrip({ facts }: FactStripProps) {
   return (
     <dl className={classes.strip}>

@@ -1,4 +1,4 @@
-// Which files of a Git repository are meant.
+// Form fields for a Git repository, ref and path.
 import { TextInput } from '@mantine/core'
 import { PathInput } from './PathInput.tsx'
 import classes from './GitFields.module.css'
@@ -21,7 +21,7 @@ export function GitFields({ value, onChange }: GitFieldsProps) {
       <PathInput
         kind="folder"
         label="Repository"
-        description="Cloned with the git, keys and logins of the machine that runs Swarmdeck; or a folder there."
+        description="A Git URL, or a folder on the computer that runs Swarmdeck. Cloning uses that computer’s Git, SSH keys and credentials."
         placeholder="https://github.com/example/shop.git"
         value={value.url}
         onChange={(url) => onChange({ url })}

@@ -1,4 +1,4 @@
-// A cluster's badge: its initials in a comb cell, its status at the corner.
+// A cluster's badge: its initials in a hexagon, with a status icon in the corner.
 import { clusterInitials } from './format.ts'
 import { hexagonPath } from './hexagon.ts'
 import type { Status } from './status.ts'
@@ -7,18 +7,18 @@ import classes from './HexBadge.module.css'
 
 export interface HexBadgeProps {
   readonly name: string
-  /** In place of those of its name. */
+  /** Overrides the initials derived from the name. */
   readonly initials?: string | undefined
-  /** null: not known yet, no glyph. */
+  /** Null hides the icon while the status is unknown. */
   readonly status: Status | null
   readonly selected?: boolean
   /** Height in pixels: 34 on the rail (default), 40 on cards. */
   readonly size?: number
-  /** The ground it stands on, for the rim around the glyph: `rail` (default) or `surface`. */
+  /** The background behind the badge, used for the ring around the status icon. */
   readonly ground?: 'rail' | 'surface'
 }
 
-/** Decorative: whoever uses it gives the link or button around it a name. */
+/** Decorative. The surrounding link or button must provide an accessible name. */
 export function HexBadge({
   name,
   initials = clusterInitials(name),

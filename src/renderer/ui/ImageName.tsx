@@ -1,4 +1,4 @@
-// An image reference: registry faint, name strong, tag, and seven characters of the digest. Whole on hover and on copy.
+// Shows an image reference with a dimmed registry and a seven-character digest. The tooltip has the full reference.
 import { imageParts } from './format.ts'
 import classes from './ImageName.module.css'
 
@@ -6,7 +6,7 @@ export interface ImageNameProps {
   readonly image: string
 }
 
-/** The reference in mono, in four tones. Where there is no room for all of it, the registry is cut off first. */
+/** If space is short, the registry is truncated first. */
 export function ImageName({ image }: ImageNameProps) {
   const parts = imageParts(image)
   const rest = [parts.name, parts.tag, parts.digest].filter((each) => each !== '').join(' ').length
@@ -24,7 +24,7 @@ export function ImageName({ image }: ImageNameProps) {
   )
 }
 
-/** How many characters it shows. */
+/** The number of characters that `ImageName` renders. */
 export const imageLength = (image: string): number => {
   const digest = image.indexOf('@')
   return digest < 0 ? image.length : digest + 8

@@ -11,16 +11,15 @@ export interface KeyValue {
 export interface KeyValueEditorProps {
   readonly pairs: readonly KeyValue[]
   readonly onChange: (pairs: readonly KeyValue[]) => void
-  /** What one pair is, as in `label`: for the button and the fields' names. */
+  /** Names one pair, such as `label`, in the button and in accessible names. */
   readonly noun: string
-  /** The error of a pair's key or value, by its index. */
+  /** Keyed by the pair's index. */
   readonly errors?: Readonly<Record<number, { readonly key?: string; readonly value?: string } | undefined>>
   readonly disabled?: boolean
   readonly keyPlaceholder?: string
   readonly valuePlaceholder?: string
 }
 
-/** One line a pair, each removable, and a button for the next one. */
 export function KeyValueEditor({
   pairs,
   onChange,

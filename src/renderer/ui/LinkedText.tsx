@@ -1,4 +1,4 @@
-// Text whose web addresses can be opened; all else stays text.
+// Renders the URLs in a text as links.
 const webAddress = /(https?:\/\/[^\s,;()<>"']+)/
 
 export function LinkedText({ text }: { readonly text: string }) {

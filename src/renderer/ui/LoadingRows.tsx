@@ -1,17 +1,16 @@
-// Waiting: nothing for 150 ms, then the shapes of the coming rows and what is being read. Never a full-page spinner.
+// A loading skeleton, used instead of a full-page spinner. It appears after 150 ms to avoid flicker.
 import { Loader } from '@mantine/core'
 import { useEffect, useState } from 'react'
 import classes from './LoadingRows.module.css'
 
 export interface LoadingRowsProps {
-  /** What is awaited, as in `Reading 8 nodes, 6 answered`. */
+  /** Describes what is loading, such as `Reading 8 nodes`. */
   readonly label: string
   readonly rows?: number
 }
 
 const widths = [96, 74, 110, 86, 102] as const
 
-/** Rows of grey shapes that fade downwards. */
 export function LoadingRows({ label, rows = 5 }: LoadingRowsProps) {
   const isLate = useLate(150)
   return (

@@ -8,13 +8,13 @@ import { EmptyState } from './EmptyState.tsx'
 
 export interface NotFoundProps {
   readonly kind: TargetKind
-  /** Its name or id, as in the address of the page. */
+  /** The name or ID from the URL. */
   readonly reference: string
-  /** The page that lists its kind, as in `nodes`. */
+  /** The list page for this kind of object, such as `nodes`. */
   readonly list: { readonly to: string; readonly name: string }
-  /** Instead of the way to the list. */
+  /** Replaces the link to the list. */
   readonly action?: ReactNode
-  /** What may have happened to it. */
+  /** Replaces the default explanation. */
   readonly children?: ReactNode
 }
 
@@ -40,7 +40,7 @@ export function NotFound({ kind, reference, list, action, children }: NotFoundPr
         )
       }
     >
-      {children ?? 'It may have been removed meanwhile, or the address is mistyped.'}
+      {children ?? 'It may have been removed, or the URL may be wrong.'}
     </EmptyState>
   )
 }

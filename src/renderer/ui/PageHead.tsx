@@ -1,15 +1,15 @@
-// The title row of a page that is not one table.
+// The header of a page that does not use a table toolbar.
 import type { ReactNode } from 'react'
 import classes from './PageHead.module.css'
 
 export interface PageHeadProps {
   readonly title: ReactNode
-  /** Faint, behind the title. */
+  /** Dimmed text after the title. */
   readonly note?: ReactNode
   readonly actions?: ReactNode
 }
 
-/** Title 18/24, a note beside it, actions at the right. The page's one `h1`. */
+/** Renders the page's only `h1`. */
 export function PageHead({ title, note, actions }: PageHeadProps) {
   return (
     <header className={classes.head}>

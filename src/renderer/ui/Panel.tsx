@@ -1,22 +1,21 @@
-// A panel: head with title, count and one action, hairline, content. No panel stands in a panel.
+// A page section with a title, an optional count and one action. Do not nest panels.
 import type { ReactNode } from 'react'
 import { useId } from 'react'
 import classes from './Panel.module.css'
 
 export interface PanelProps {
   readonly title: ReactNode
-  /** Stands faint behind the title, as in a count or `8 nodes · 52 cores`. */
+  /** Dimmed text after the title, such as a count or `8 nodes · 52 cores`. */
   readonly count?: ReactNode
-  /** The right end of the head: one action, or a legend. */
+  /** One action or a legend, at the right end of the header. */
   readonly action?: ReactNode
   readonly children: ReactNode
-  /** Without inner padding, for lists and tables. */
+  /** Removes the padding, for lists and tables. */
   readonly flush?: boolean
-  /** Fills what height is left in a column and lets its content scroll. */
+  /** Fills the remaining height of its column and scrolls its content. */
   readonly grow?: boolean
 }
 
-/** A section of a page with a heading. */
 export function Panel({ title, count, action, children, flush = false, grow = false }: PanelProps) {
   const id = useId()
   return (

@@ -1,4 +1,4 @@
-// A bar by phase, for more tasks than cells could show.
+// A stacked bar of task phases, used if there are too many tasks for a honeycomb.
 import { phaseOrder, phaseSummary, type PhaseCounts } from './phases.ts'
 import classes from './Comb.module.css'
 
@@ -7,7 +7,6 @@ export interface PhaseBarProps {
   readonly label: string
 }
 
-/** One bar, a part for each phase, as long as its share. */
 export function PhaseBar({ counts, label }: PhaseBarProps) {
   return (
     <div

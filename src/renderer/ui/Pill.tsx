@@ -1,4 +1,4 @@
-// A status on its soft ground: only beside an object's title, and in the rejected rules of a placement.
+// A status badge with a tinted background. Use it only next to an object's title and for failed placement rules.
 import type { ReactNode } from 'react'
 import type { Status } from './status.ts'
 import { StatusGlyph } from './StatusGlyph.tsx'
@@ -9,7 +9,6 @@ export interface PillProps {
   readonly children: ReactNode
 }
 
-/** Glyph and word on the status's soft ground, 20 high. */
 export function Pill({ status, children }: PillProps) {
   return (
     <span className={classes.pill} data-status={status}>

@@ -1,4 +1,4 @@
-// The managers as comb cells, the leader solid: quorum drawn.
+// Shows the quorum as one hexagon per manager. The leader's hexagon is filled.
 import { useNavigate } from 'react-router'
 import { hexagonPath } from './hexagon.ts'
 import classes from './QuorumComb.module.css'
@@ -8,7 +8,7 @@ export interface QuorumManager {
   readonly name: string
   readonly leader: boolean
   readonly reachable: boolean
-  /** The second line within the cell, as in `2 ms`; `leads` and `lost` are put in by themselves. */
+  /** A second line of text, such as `2 ms`. Ignored for the leader and for unreachable managers. */
   readonly note?: string
 }
 
@@ -22,7 +22,7 @@ const radius = 24
 const stepX = Math.sqrt(3) * radius + 3
 const stepY = radius * 1.5 + 2.6
 
-/** One cell a manager, leader first and on top: 1 above 2, 2 above 3, and so on. */
+/** The leader comes first, in the top row. */
 export function QuorumComb({ managers, href }: QuorumCombProps) {
   const navigate = useNavigate()
   const ordered = [...managers].sort((a, b) => Number(b.leader) - Number(a.leader))
@@ -63,7 +63,7 @@ export function QuorumComb({ managers, href }: QuorumCombProps) {
                 {clip(manager.name)}
               </text>
               <text x={x} y={y + 11} textAnchor="middle" className={classes.note}>
-                {manager.reachable ? (manager.leader ? 'leads' : (manager.note ?? 'follows')) : 'lost'}
+                {manager.reachable ? (manager.leader ? 'leader' : (manager.note ?? 'follower')) : 'lost'}
               </text>
             </g>
           )
@@ -82,5 +82,5 @@ function combRows(count: number): readonly number[] {
   return [top, count - top]
 }
 
-/** Six letters are what a cell holds. */
+/** A cell fits six characters. */
 const clip = (name: string): string => (name.length > 6 ? `${name.slice(0, 5)}…` : name)

@@ -1,4 +1,4 @@
-// An engine's object as JSON: scrolls and copies whole.
+// Shows a raw Docker object as scrollable JSON with a copy button.
 import type { AppErrorData } from '../../shared/errors.ts'
 import { CopyButton } from './CopyButton.tsx'
 import { LoadingRows } from './LoadingRows.tsx'
@@ -7,7 +7,7 @@ import classes from './RawObject.module.css'
 
 export interface RawObjectProps {
   readonly label: string
-  /** undefined: not read yet. */
+  /** Undefined while loading. */
   readonly value: unknown
   readonly error: AppErrorData | null
   readonly onRetry: () => void

@@ -1,4 +1,4 @@
-// A time as an age (`18 min`), exact on hover and focus. All of them on a page tick together.
+// Shows an age such as `18 min`, with the exact time in a tooltip. All instances update together.
 import { useMemo } from 'react'
 import { formatAge, formatExact } from './format.ts'
 import { useAtNow } from './useNow.ts'
@@ -6,13 +6,12 @@ import { useAtNow } from './useNow.ts'
 export interface RelativeTimeProps {
   /** ISO 8601. */
   readonly at: string
-  /** As in `ago` or `old`. */
+  /** For example, `ago` or `old`. */
   readonly suffix?: string
-  /** As in `for`. */
+  /** For example, `for`. */
   readonly prefix?: string
 }
 
-/** The age in one unit. */
 export function RelativeTime({ at, suffix, prefix }: RelativeTimeProps) {
   const age = useAtNow((now) => formatAge(at, now))
   const exact = useMemo(() => formatExact(at), [at])

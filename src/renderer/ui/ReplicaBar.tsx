@@ -1,4 +1,4 @@
-// Running of desired as a small bar, always followed by the count: the bar alone is under 3:1 on purpose.
+// A small bar of running versus desired replicas. It always includes the count, because its contrast is deliberately below 3:1.
 import classes from './ReplicaBar.module.css'
 
 export interface ReplicaBarProps {
@@ -11,7 +11,7 @@ export interface ReplicaBarProps {
 const width = 64
 const gap = 2
 
-/** Up to 8 desired: one segment each, missing ones hollow. Above: one fill. */
+/** Shows one segment per replica for up to 8 replicas, and a continuous bar above that. */
 export function ReplicaBar({ running, desired, noun = 'replicas' }: ReplicaBarProps) {
   const segment = Math.floor((width + gap) / desired)
   const isShort = running < desired
@@ -21,7 +21,7 @@ export function ReplicaBar({ running, desired, noun = 'replicas' }: ReplicaBarPr
         {desired === 0 ? (
           <span className={classes.track} />
         ) : desired <= 8 && running === desired ? (
-          // One element for all: lists hold many of these bars.
+          // Use a single element in the common case, because lists render many of these bars.
           <span
             className={classes.whole}
             style={{ width: segment * desired - gap, backgroundSize: segment }}

@@ -1,10 +1,10 @@
-// How much of something is used, as a small bar; the figure beside it says the number.
+// A small, decorative usage bar. Always show the number next to it.
 import classes from './ShareBar.module.css'
 
 export interface ShareBarProps {
   /** 0 to 100. */
   readonly percent: number
-  /** From here on the bar is amber; above 95 it is red. */
+  /** The percentage at which the bar turns amber. Above 95% it is red. */
   readonly warnAt: number
 }
 
@@ -20,7 +20,6 @@ export function ShareBar({ percent, warnAt }: ShareBarProps) {
   )
 }
 
-/** How serious a share is. */
 export function shareLevel(percent: number, warnAt: number): 'bad' | 'warn' | undefined {
   if (percent > 95) return 'bad'
   return percent >= warnAt ? 'warn' : undefined

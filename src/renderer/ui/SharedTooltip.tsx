@@ -1,4 +1,4 @@
-// One tooltip for every element that names its text in `data-tip`: a list of thousands needs none of its own in each row.
+// A single tooltip for all elements with `data-tip`, so that long lists do not need a tooltip component per row.
 import { Tooltip } from '@mantine/core'
 import { useEffect, useState } from 'react'
 
@@ -7,7 +7,7 @@ interface Tip {
   readonly text: string
 }
 
-/** Opens under the pointer and on focus, closes when either leaves or something scrolls. */
+/** Opens on hover or focus. Closes on leave, blur, click or scroll. */
 export function SharedTooltip() {
   const [tip, setTip] = useState<Tip | null>(null)
   useEffect(() => {

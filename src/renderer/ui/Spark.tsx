@@ -1,19 +1,19 @@
-// A small chart of the last minutes beside a figure. The figure says the value, so that it is decoration for screen readers.
+// A sparkline of recent values. It is hidden from screen readers because the current value is shown next to it.
 import { memo, useMemo } from 'react'
 import classes from './Spark.module.css'
 
 export interface SparkPoint {
   /** 0 at the left end, 1 at the right one. */
   readonly x: number
-  /** 0 to 1; null where it is not known. */
+  /** 0 to 1, or null if unknown. */
   readonly y: number | null
 }
 
 export interface SparkProps {
   readonly points: readonly SparkPoint[]
-  /** Points further apart than this are not joined: nothing was read between them. */
+  /** Points further apart than this are not connected, which shows a gap in the data. */
   readonly widestStep: number
-  /** The number of its colour: CPU is always 1, memory always 2. */
+  /** The chart color: always 1 for CPU and 2 for memory. */
   readonly colour: 1 | 2
 }
 
@@ -51,7 +51,6 @@ interface KnownPoint extends SparkPoint {
   readonly y: number
 }
 
-/** The stretches without a gap. */
 export function joinedParts(
   points: readonly SparkPoint[],
   widestStep: number,

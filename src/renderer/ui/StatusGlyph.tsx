@@ -1,4 +1,4 @@
-// The glyph of a status. Each silhouette differs without colour; what is cut out takes the colour of the ground.
+// Status icons. Each has a distinct shape, so it can be recognized without color.
 import type { ReactNode } from 'react'
 import type { Status } from './status.ts'
 import classes from './StatusGlyph.module.css'
@@ -7,15 +7,15 @@ export interface StatusGlyphProps {
   readonly status: Status
   /** Pixels, 12 to 16. */
   readonly size?: number
-  /** Only where no word stands beside it. */
+  /** Set this only if no text label is next to the icon. */
   readonly label?: string
-  /** What is busy is yet to come, or over: nothing turns. */
+  /** Uses a static `busy` icon, for work that is planned or already finished. */
   readonly isStill?: boolean
 }
 
 const shapes: Readonly<Record<Status, ReactNode>> = {
   ok: (
-    // One element: nearly every row of a list has it.
+    // A single path, because nearly every list row renders this icon.
     <path
       fill="none"
       stroke="currentColor"
@@ -91,7 +91,6 @@ const stillBusy = (
   </g>
 )
 
-/** One of seven silhouettes in the colour of its status. */
 export function StatusGlyph({ status, size = 14, label, isStill = false }: StatusGlyphProps) {
   return (
     <svg

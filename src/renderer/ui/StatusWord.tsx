@@ -1,4 +1,4 @@
-// Glyph and word: how a status stands in a row. What is well is quiet, only the rest is coloured.
+// A status icon with a label. Healthy states use neutral text so that other states stand out.
 import type { ReactNode } from 'react'
 import type { Status } from './status.ts'
 import { StatusGlyph } from './StatusGlyph.tsx'
@@ -8,11 +8,10 @@ export interface StatusWordProps {
   readonly status: Status
   readonly children: ReactNode
   readonly size?: number
-  /** Colours the word of `ok` too, as beside a heading. */
+  /** Also colors the `ok` label, for example next to a heading. */
   readonly strong?: boolean
 }
 
-/** A status as glyph and word. */
 export function StatusWord({ status, children, size = 14, strong = false }: StatusWordProps) {
   return (
     <span className={classes.word} data-status={status} data-strong={strong || undefined}>

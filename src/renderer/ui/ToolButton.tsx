@@ -1,11 +1,11 @@
-// A button of a toolbar that shows only its icon; its name is in the tooltip, or why it is disabled.
+// An icon-only toolbar button. Its tooltip shows its name and, if it is disabled, the reason.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { DisabledReason } from './DisabledReason.tsx'
 
 export interface ToolButtonProps {
   readonly label: string
-  /** Why it is disabled; null: it works. */
+  /** Why the button is disabled. Null enables it. */
   readonly reason: string | null
   readonly busy?: boolean
   readonly onClick: () => void

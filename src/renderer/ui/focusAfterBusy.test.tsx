@@ -3,7 +3,7 @@ import { returnFocusAfterBusy } from './focusAfterBusy.ts'
 
 const told = () => new Promise((resolve) => setTimeout(resolve, 0))
 
-test('a button that was busy gets the focus back, unless it went elsewhere', async () => {
+test('a button regains focus after loading unless the focus has moved', async () => {
   const save = document.body.appendChild(document.createElement('button'))
   const other = document.body.appendChild(document.createElement('button'))
   const end = returnFocusAfterBusy(document)
@@ -11,7 +11,7 @@ test('a button that was busy gets the focus back, unless it went elsewhere', asy
     save.focus()
     save.disabled = true
     await told()
-    // As a browser does with what is disabled.
+    // Browsers blur a disabled element.
     save.blur()
     meanwhile()
     save.disabled = false

@@ -1,7 +1,7 @@
-// A button that is busy is disabled, and a browser takes the focus from it. Whoever pressed it with the keyboard would start
-// at the top of the page again, so the focus goes back once it can be used, unless it has gone elsewhere.
+// A loading button is disabled and loses focus, which sends keyboard users back to the top of the page. This restores the
+// focus when the button is enabled again, unless the user has moved it.
 
-/** For all buttons of the page. Returns how to end it. */
+/** Applies to all buttons in the document. Returns a cleanup function. */
 export function returnFocusAfterBusy(page: Document): () => void {
   let left: Element | null = null
   const forget = (): void => {
@@ -10,7 +10,7 @@ export function returnFocusAfterBusy(page: Document): () => void {
   const observer = new MutationObserver((changes) => {
     for (const { target } of changes) {
       if (!(target instanceof HTMLButtonElement)) continue
-      // The browser has not yet taken it away when this is told.
+      // The observer runs before the browser removes the focus.
       if (target.disabled && page.activeElement === target) left = target
       else if (!target.disabled && left === target) {
         if (page.activeElement === page.body || page.activeElement === null)

@@ -10,21 +10,21 @@ import {
   imageParts,
 } from './format.ts'
 
-describe('figures', () => {
+describe('number formatting', () => {
   it.each([
     [0, '0 B'],
     [1023, '1,023 B'],
     [1536, '1.5 KiB'],
     [18 * 2 ** 30, '18 GiB'],
     [2.4 * 2 ** 30, '2.4 GiB'],
-  ])('writes %d bytes as %s', (bytes, text) => expect(formatBytes(bytes)).toBe(text))
+  ])('formats %d bytes as %s', (bytes, text) => expect(formatBytes(bytes)).toBe(text))
 
-  it('counts cores in billionths', () => {
+  it('converts NanoCPUs to cores', () => {
     expect(formatCores(1e9)).toBe('1 core')
     expect(formatCores(0.25e9)).toBe('0.25 cores')
   })
 
-  it('writes spans in two units at most', () => {
+  it('formats durations with at most two units', () => {
     expect(formatSeconds(38)).toBe('38 s')
     expect(formatSeconds(72)).toBe('1 min 12 s')
     expect(formatSeconds(3600)).toBe('1 h')
@@ -44,11 +44,11 @@ describe('ages', () => {
     ['2025-12-29T12:00:00Z', '12 d'],
     ['2026-01-10T12:00:30Z', 'now'],
     ['', '–'],
-  ])('says of %s: %s', (at, text) => expect(formatAge(at, now)).toBe(text))
+  ])('formats %s as %s', (at, text) => expect(formatAge(at, now)).toBe(text))
 })
 
 describe('names', () => {
-  it('takes an image apart at its last slash, so that a registry port is no tag', () => {
+  it('splits an image at its last slash, so that a registry port is not mistaken for a tag', () => {
     expect(imageParts('registry:5000/shop/api:2.14@sha256:0ac7d36ff')).toEqual({
       registry: 'registry:5000/shop/',
       name: 'api',
@@ -58,14 +58,14 @@ describe('names', () => {
     expect(imageParts('redis')).toEqual({ registry: '', name: 'redis', tag: '', digest: '' })
   })
 
-  it('gives a cluster two letters', () => {
+  it('derives two initials from a cluster name', () => {
     expect(clusterInitials('prod-eu')).toBe('PE')
     expect(clusterInitials('staging')).toBe('ST')
     expect(clusterInitials('10.20.0.11')).toBe('11')
     expect(clusterInitials('')).toBe('')
   })
 
-  it('joins names as one says them', () => {
+  it('joins names into a readable list', () => {
     expect(formatList([])).toBe('')
     expect(formatList(['a'])).toBe('a')
     expect(formatList(['a', 'b', 'c'])).toBe('a, b and c')

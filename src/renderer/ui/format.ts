@@ -1,6 +1,6 @@
-// How figures, times and names are written: binary sizes, short times, units after a space.
+// Formatters for numbers, times and names.
 
-// Made once: making one costs a hundred times what using it does.
+// Creating an Intl formatter is about 100 times slower than using one.
 const countFormat = new Intl.NumberFormat('en-US')
 const clockFormat = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' })
 const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' })
@@ -19,7 +19,7 @@ export function formatBytes(bytes: number): string {
   return `${oneDecimal(value, unit > 0)} ${binaryUnits[unit] ?? 'B'}`
 }
 
-/** Billionths of a core as `4 cores`, `1 core`, `0.5 cores`. */
+/** Formats NanoCPUs as `4 cores`, `1 core` or `0.5 cores`. */
 export function formatCores(nanoCpus: number): string {
   const cores = Math.round((nanoCpus / 1e9) * 100) / 100
   return `${formatCount(cores)} ${cores === 1 ? 'core' : 'cores'}`
@@ -41,7 +41,7 @@ export function formatSeconds(seconds: number): string {
   return twoUnits(whole, 86_400, 'd', 3600, 'h')
 }
 
-/** The age of `iso` at `now` (milliseconds) in one unit: `now`, `18 min`, `6 d`. A dash where it cannot be read. */
+/** The age in a single unit: `now`, `18 min`, `6 d`. Returns a dash for an invalid date. `now` is in epoch milliseconds. */
 export function formatAge(iso: string, now: number): string {
   const at = Date.parse(iso)
   if (Number.isNaN(at)) return '–'
@@ -60,7 +60,7 @@ export function formatExact(iso: string): string {
   return exactFormat.format(at)
 }
 
-/** The local time of day, as in `14:02`; with its date where that is not today's. */
+/** The local time, such as `14:02`, preceded by the date if it is not today. */
 export function formatClock(iso: string): string {
   const at = new Date(iso)
   const isToday = at.toDateString() === new Date().toDateString()
@@ -70,7 +70,7 @@ export function formatClock(iso: string): string {
 /** `1,284,112`. */
 export const formatCount = (value: number): string => countFormat.format(value)
 
-/** `1 task`, `4 tasks`; the plural is given where it is not the word and s. */
+/** `1 task`, `4 tasks`. Pass `plural` for irregular nouns. */
 export const formatPlural = (count: number, one: string, many = `${one}s`): string =>
   `${formatCount(count)} ${count === 1 ? one : many}`
 
@@ -81,12 +81,12 @@ export function formatList(names: readonly string[], most = Infinity): string {
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`
 }
 
-/** The first twelve characters, as docker shows ids. */
+/** Docker's short ID format. */
 export const shortId = (id: string): string => id.slice(0, 12)
 
-/** Two capitals for a cluster: the first letters of its first two words, else its first two letters. */
+/** The initials of the first two words, or the first two letters of a single word. */
 export function clusterInitials(name: string): string {
-  // Addresses differ in their end.
+  // IP addresses are best distinguished by their last octet.
   const last = /^(?:\d{1,3}\.){3}(\d{1,3})$/.exec(name)?.[1]
   if (last !== undefined) return last.slice(-2)
   const words = name.split(/[^\p{L}\p{N}]+/u).filter((word) => word !== '')
@@ -96,16 +96,16 @@ export function clusterInitials(name: string): string {
 }
 
 export interface ImageParts {
-  /** With the slash at the end; empty where there is none. */
+  /** Includes the trailing slash. Empty if absent. */
   readonly registry: string
   readonly name: string
-  /** Without the colon; empty where there is none. */
+  /** Excludes the colon. Empty if absent. */
   readonly tag: string
-  /** Seven characters; empty where it is not pinned. */
+  /** The first seven characters. Empty if the image is not pinned. */
   readonly digest: string
 }
 
-/** Takes an image reference apart for display: everything before the last slash is the registry and path. */
+/** Splits an image reference for display. `registry` is everything up to the last slash, including the path. */
 export function imageParts(image: string): ImageParts {
   const [reference = '', digest = ''] = image.split('@', 2)
   const slash = reference.lastIndexOf('/') + 1

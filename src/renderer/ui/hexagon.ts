@@ -1,4 +1,4 @@
-// Geometry of the comb: pointy-top hexagons, rows shifted by half a cell, balanced (13 = 7 + 6).
+// Honeycomb geometry: pointy-top hexagons, with every other row offset by half a cell.
 
 /** The corners of a pointy-top hexagon around (x, y) as an SVG path. */
 export function hexagonPath(x: number, y: number, radius: number): string {
@@ -12,13 +12,10 @@ export function hexagonPath(x: number, y: number, radius: number): string {
 export interface CombLayout {
   readonly width: number
   readonly height: number
-  /** The centre of each cell, in order. */
   readonly centres: readonly { readonly x: number; readonly y: number }[]
 }
 
-/**
- * Where each of `count` cells of `radius` sits within `available` pixels: as few rows as fit, all about equally long.
- */
+/** Lays out the cells in the fewest rows that fit `available` pixels. Rows are balanced, so 13 cells become 7 + 6. */
 export function combLayout(count: number, radius: number, available: number): CombLayout {
   const gap = Math.max(1, radius * 0.14)
   const stepX = Math.sqrt(3) * radius + gap

@@ -4,7 +4,7 @@ import { act, render, screen, waitFor } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { openDialog, type DialogControl } from './openDialog.tsx'
 
-it('a dialog closes when the user goes back, but not while it works', async () => {
+it('a dialog closes on back navigation unless it is locked', async () => {
   render(
     <MantineProvider env="test">
       <ModalsProvider>page</ModalsProvider>

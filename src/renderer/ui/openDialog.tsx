@@ -1,23 +1,23 @@
-// Opens a dialog that outlives the part of the page that asked for it: what it does may take that part away.
+// Opens a dialog outside the caller's component tree, because the dialog's action may unmount the caller.
 import { modals } from '@mantine/modals'
 import type { ReactNode } from 'react'
 
 export interface DialogControl {
   readonly close: () => void
   readonly setTitle: (title: string) => void
-  /** True: only its own buttons close it, no key and no click beside it. */
+  /** While locked, only the dialog's own buttons close it. Escape and outside clicks do not. */
   readonly hold: (isHeld: boolean) => void
 }
 
 let opened = 0
 
-/** @param title until the content knows a better one @param size pixels */
+/** @param title the initial title @param size the width in pixels */
 export function openDialog(title: string, content: (control: DialogControl) => ReactNode, size = 520): void {
   opened += 1
   const modalId = `dialog-${opened}`
   leaveMenu()
   let isHeld = false
-  // Going back shows another page, which the dialog has nothing to do with.
+  // Close on back navigation, because the dialog belongs to the page being left.
   const leave = (): void => {
     if (!isHeld) modals.close(modalId)
   }
@@ -39,7 +39,7 @@ export function openDialog(title: string, content: (control: DialogControl) => R
   })
 }
 
-/** The dialog gives the focus back to where it was. An item of a menu is gone by then, so the menu's button has it. */
+/** A dialog restores focus when it closes. A menu item no longer exists by then, so focus the menu's button first. */
 function leaveMenu(): void {
   const button = document.activeElement?.closest('[role="menu"]')?.getAttribute('aria-labelledby')
   if (button) document.getElementById(button)?.focus()

@@ -1,11 +1,11 @@
-// Counts tasks by phase and says them in words, for legends, bars and screen readers.
+// Counts and summarizes tasks by phase, for legends, bars and screen readers.
 import type { Task, TaskPhase } from '../../shared/model/task.ts'
 import { remembered } from '../../shared/util/remembered.ts'
 import { phaseWords } from './status.ts'
 
 export type PhaseCounts = Readonly<Partial<Record<TaskPhase, number>>>
 
-/** The order in which phases are named and drawn: as asked first, ended last. */
+/** The display order. */
 export const phaseOrder: readonly TaskPhase[] = [
   'running',
   'starting',
@@ -18,7 +18,7 @@ export const phaseOrder: readonly TaskPhase[] = [
 
 const isPresent = ({ phase }: Task): boolean => phase !== 'ended' && phase !== 'complete'
 
-/** What is there or should be; what has ended is history. */
+/** Excludes tasks that have completed or shut down. */
 export const presentTasks = remembered((tasks: readonly Task[]): readonly Task[] =>
   tasks.every(isPresent) ? tasks : tasks.filter(isPresent),
 )

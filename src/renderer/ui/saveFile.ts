@@ -1,13 +1,13 @@
-// Hands a file over to the user, in both hosts alike.
+// File downloads that work in both the desktop app and the browser.
 
-/** A link that is pressed at once: the browser asks where to, or saves among the downloads. */
+/** Clicks a temporary link, so the browser prompts for a location or saves to its downloads folder. */
 export function saveFile(file: Blob, name: string): void {
   const url = URL.createObjectURL(file)
   const link = document.createElement('a')
   link.href = url
   link.download = name
   link.click()
-  // The download has begun by then; the memory is given back.
+  // Free the memory once the download has had time to start.
   setTimeout(() => URL.revokeObjectURL(url), 60_000)
 }
 
@@ -18,7 +18,7 @@ export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
   return bytes
 }
 
-/** By the browser's own means, which are many times faster than `btoa`. */
+/** FileReader is many times faster than `btoa`. */
 export function base64Of(blob: Blob): Promise<string> {
   return new Promise((resolve, reject) => {
     const reader = new FileReader()

@@ -1,2 +1,2 @@
-// For a choice that may be among thousands: it is typed in, and shows its first matches.
+// Props for a select with up to thousands of options. It is searchable and shows only the first matches.
 export const searched = { searchable: true, limit: 100, nothingFoundMessage: 'Nothing matches' } as const

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { sortedBy } from './sortedBy.ts'
 
-it('sorts texts as people count, equal ones as they were, and puts those without a value last', () => {
+it('sorts naturally and stably, with null values last', () => {
   const rows = ['node10', 'none', 'node2', 'Node2', 'node1'].map((text, at) => ({ text, at }))
   const value = ({ text }: { text: string }) => (text === 'none' ? null : text.toLowerCase())
   const order = (descending: boolean) => sortedBy(rows, value, descending).map(({ at }) => at)

@@ -1,9 +1,8 @@
-// Sorting long lists by texts, as people count.
 import { byName } from '../../shared/text/byName.ts'
 
 /**
- * Rows by what `valueOf` says of them, equal ones in the order they had, those without a value last. Texts are compared as people
- * count (node2 before node10), which takes long: once for each pair of different ones.
+ * A stable sort that puts null values last. Strings use natural order (node2 before node10). That comparison is slow, so
+ * the distinct strings are ranked first and the rows are sorted by rank.
  */
 export function sortedBy<Row>(
   rows: readonly Row[],
@@ -27,7 +26,7 @@ function ranksOf(texts: ReadonlySet<string>): ReadonlyMap<string, number> {
   return ranksInOrder([...texts]) ?? ranksInOrder([...texts].sort(byName)) ?? new Map()
 }
 
-/** Null where one of them stands after a greater one. */
+/** Returns null if `texts` is not sorted. */
 function ranksInOrder(texts: readonly string[]): ReadonlyMap<string, number> | null {
   const ranks = new Map<string, number>()
   let rank = 0

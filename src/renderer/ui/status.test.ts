@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import type { ServiceHealth } from '../../shared/model/service.ts'
 import { nodeStatus, serviceStatus, taskStatus } from './status.ts'
 
-describe('the word of a service', () => {
-  it('is Down where replicas are asked for and none runs', () => {
+describe('serviceStatus', () => {
+  it('is Down if replicas are desired but none is running', () => {
     const of = (health: ServiceHealth, running: number) =>
       serviceStatus({ health, running, overdue: 2 - running, mode: { kind: 'replicated', replicas: 2 } })
     expect(of('degraded', 0)).toEqual({ status: 'bad', word: 'Down' })
@@ -12,27 +12,27 @@ describe('the word of a service', () => {
   })
 })
 
-describe('the word of a node', () => {
+describe('nodeStatus', () => {
   const ready = { state: 'ready', availability: 'active', manager: null } as const
-  it('says out of reach before what was asked of it', () => {
+  it('prioritizes reachability over availability', () => {
     expect(nodeStatus({ ...ready, state: 'down', availability: 'drain' }).word).toBe('Down')
     expect(
       nodeStatus({ ...ready, manager: { leader: false, reachability: 'unreachable', address: '' } }).word,
     ).toBe('Unreachable')
   })
-  it('tells draining from drained by what still runs', () => {
+  it('distinguishes draining from drained by the running tasks', () => {
     expect(nodeStatus({ ...ready, availability: 'drain' }, 3).word).toBe('Draining')
     expect(nodeStatus({ ...ready, availability: 'drain' }, 0).word).toBe('Drained')
   })
-  it('is ready else', () => expect(nodeStatus(ready).status).toBe('ok'))
+  it('is ready otherwise', () => expect(nodeStatus(ready).status).toBe('ok'))
 })
 
-describe('the word of a task', () => {
-  it('tells a rejected task from a failed one', () => {
+describe('taskStatus', () => {
+  it('distinguishes rejected from failed tasks', () => {
     expect(taskStatus({ state: 'rejected', desiredState: 'shutdown', phase: 'failed' }).word).toBe('Rejected')
     expect(taskStatus({ state: 'failed', desiredState: 'shutdown', phase: 'failed' }).word).toBe('Failed')
   })
-  it('names the step of a start where the engine does', () => {
+  it('shows the startup step that Docker reports', () => {
     expect(taskStatus({ state: 'preparing', desiredState: 'running', phase: 'starting' }).word).toBe(
       'Preparing',
     )

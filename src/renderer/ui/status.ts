@@ -1,4 +1,4 @@
-// The seven statuses of the look, and which one a service, node or task has, with its word.
+// Maps the state of services, nodes and tasks to the UI's seven statuses and their labels.
 import { assertNever } from '../../shared/errors.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { ServiceHealth } from '../../shared/model/service.ts'
@@ -7,7 +7,6 @@ import { mayStillRun, type Task, type TaskPhase } from '../../shared/model/task.
 
 export type Status = 'ok' | 'busy' | 'warn' | 'bad' | 'hold' | 'done' | 'idle'
 
-/** A status with the word that always stands beside its glyph. */
 export interface StatusAndWord {
   readonly status: Status
   readonly word: string
@@ -25,16 +24,15 @@ const healthWords: Readonly<Record<ServiceHealth, StatusAndWord>> = {
   stopped: { status: 'idle', word: 'Stopped' },
 }
 
-/** The word for a service's or stack's health. */
 export const healthStatus = (health: ServiceHealth): StatusAndWord => healthWords[health]
 
-/** A service: `Down` where it should run and nothing does, else the word of its health. */
+/** `Down` if the service should be running but no task is. Otherwise its health. */
 export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): StatusAndWord {
   const isDown = service.health !== 'crashLooping' && serviceSeverity(service) === 'critical'
   return isDown ? { status: 'bad', word: 'Down' } : healthWords[service.health]
 }
 
-/** A node: out of reach before anything else, then what was asked of it, then ready. */
+/** Reachability takes precedence over availability. */
 export function nodeStatus(
   node: Pick<SwarmNode, 'state' | 'availability' | 'manager'>,
   runningTasks = 0,
@@ -49,7 +47,6 @@ export function nodeStatus(
   return { status: 'ok', word: 'Ready' }
 }
 
-/** A task, by the engine's state and where it is heading. */
 export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>): StatusAndWord {
   switch (task.phase) {
     case 'stopping':
@@ -81,13 +78,13 @@ const startingWords: Readonly<Partial<Record<Task['state'], string>>> = {
   accepted: 'Accepted',
 }
 
-/** The status and the plural-free word of a comb cell's phase, as the legend names it. */
+/** The labels in honeycomb legends. */
 export const phaseWords: Readonly<Record<TaskPhase, StatusAndWord>> = {
   running: { status: 'ok', word: 'Running' },
   starting: { status: 'busy', word: 'Starting' },
   stopping: { status: 'hold', word: 'Stopping' },
-  pending: { status: 'warn', word: 'Without a node' },
+  pending: { status: 'warn', word: 'Pending' },
   failed: { status: 'bad', word: 'Failed' },
   complete: { status: 'done', word: 'Complete' },
-  ended: { status: 'idle', word: 'Ended' },
+  ended: { status: 'idle', word: 'Stopped' },
 }

@@ -1,4 +1,4 @@
-// One clock for the whole page: every age on the screen ticks together, and no component owns a timer.
+// A shared clock, so that all relative times update together from one timer.
 import { useSyncExternalStore } from 'react'
 
 const stepMs = 1000
@@ -6,10 +6,10 @@ let now = Date.now()
 let timer: ReturnType<typeof setInterval> | undefined
 const listeners = new Set<() => void>()
 
-/** Milliseconds since the epoch, renewed each second while somebody looks. */
+/** Epoch milliseconds, updated every second. */
 export const useNow = (): number => useAtNow((now) => now)
 
-/** What follows from the time; draws again only when that is another. */
+/** Derives a value from the current time, and re-renders only when that value changes. */
 export function useAtNow<T extends string | number | boolean | null>(select: (now: number) => T): T {
   return useSyncExternalStore(subscribe, () => select(now))
 }

@@ -1,4 +1,4 @@
-// Single letters that do something on a page: not where one types, and not behind an open dialog or menu.
+// Single-letter page shortcuts. They are ignored in text fields and while a dialog or menu is open.
 import { useHotkeys } from '@mantine/hooks'
 
 export function usePageKeys(letters: readonly string[], press: (letter: string) => void): void {

@@ -1,7 +1,7 @@
-// The size of an element, known before anything in it is drawn: Mantine's `useElementSize` says it a frame later.
+// Measures an element before the first paint. Mantine's `useElementSize` reports one frame later.
 import { useCallback, useState } from 'react'
 
-/** A ref, the width and the height; null until the element is there. */
+/** Returns a ref, the width and the height. The sizes are null until the element mounts. */
 export function useSize(): readonly [(element: HTMLElement | null) => void, number | null, number | null] {
   const [width, setWidth] = useState<number | null>(null)
   const [height, setHeight] = useState<number | null>(null)

@@ -1,10 +1,10 @@
-// Keeps what is used in a dialog where it is, while words come or go above it: the dialog's upper edge moves instead.
+// Keeps the control in use from moving when content above it changes. The top edge of the dialog moves instead.
 import { useEffect, useRef, type RefObject } from 'react'
 
-/** Pixels that stay free above and below the dialog. */
+/** The minimum distance between the dialog and the window edge. */
 const margin = 8
 
-/** @returns the ref of the row with the buttons, which stays under the pointer */
+/** @returns a ref for the footer, which stays in place while it is hovered */
 export function useSteadyDialog(): RefObject<HTMLDivElement | null> {
   const ref = useRef<HTMLDivElement>(null)
   useEffect(() => {
@@ -13,7 +13,7 @@ export function useSteadyDialog(): RefObject<HTMLDivElement | null> {
     if (!foot || !dialog) return undefined
     const topOf = (element: Element): number => element.getBoundingClientRect().top
     let footTop = topOf(foot)
-    /** What was last clicked or typed into. */
+    /** The element that was last clicked or typed into. */
     let used: { readonly element: Element; readonly top: number } | null = null
     const note = ({ target }: Event): void => {
       if (target instanceof Element) used = { element: target, top: topOf(target) }
@@ -39,7 +39,7 @@ export function useSteadyDialog(): RefObject<HTMLDivElement | null> {
       if (used !== null) used = { ...used, top: topOf(used.element) }
     })
     steady.observe(dialog)
-    // It may grow without the dialog, which then scrolls.
+    // The form can grow inside a scrolling dialog without resizing the dialog.
     if (foot.parentElement !== null) steady.observe(foot.parentElement)
     dialog.addEventListener('pointerdown', note)
     dialog.addEventListener('keydown', note)

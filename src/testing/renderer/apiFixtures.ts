@@ -1,4 +1,4 @@
-// Objects for the renderer's unit tests: whole and valid, with only what a test is about spelled out.
+// Factories for valid API objects in renderer tests. Tests override only the fields that matter to them.
 import type { ClusterChange, ClusterHealth, HealthReason } from '../../shared/model/cluster.ts'
 
 export {

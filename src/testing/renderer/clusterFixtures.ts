@@ -1,4 +1,4 @@
-// Objects of the swarm as such for unit tests: whole and valid, with only what a test is about spelled out.
+// Test factories for swarm settings, certificates and backups.
 import type { Operation } from '../../shared/model/operation.ts'
 import { sampleOperation } from '../shared/samples.ts'
 import type { Backup, NodeCertificate, SwarmDetails, SwarmSettings } from '../../shared/model/swarm.ts'
@@ -59,7 +59,7 @@ export const backup = (part: Partial<Backup> = {}): Backup => ({
   ...part,
 })
 
-/** A rotation of the CA that runs. */
+/** A CA rotation in progress. */
 export const operation = (part: Partial<Operation> = {}): Operation =>
   sampleOperation({
     action: { kind: 'swarm.rotateCa' },

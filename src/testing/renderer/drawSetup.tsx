@@ -1,4 +1,4 @@
-// Draws the set-up in a test, over a stand-in for the program.
+// Renders the setup wizard against a fake backend.
 import { MantineProvider } from '@mantine/core'
 import { ModalsProvider } from '@mantine/modals'
 import { Notifications, notifications } from '@mantine/notifications'
@@ -19,7 +19,7 @@ export interface DrawnSetup extends StandIn {
   readonly path: () => string
 }
 
-/** @param at the page of the address */
+/** @param step the wizard step in the URL */
 export function drawSetup(first: Setup, at = '', answers: Answers = {}): DrawnSetup {
   notifications.clean()
   const program = standIn(first, answers)

@@ -1,5 +1,4 @@
-// Stands in for the program: keeps one set-up as the real one does. Choices are taken over, every change is told through the
-// stream, and answers are checked by the contract.
+// A fake backend for one setup. It applies choices, streams every change, and validates responses against the contract.
 import { contract, type Client } from '../../shared/contract/index.ts'
 import type { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
@@ -11,15 +10,14 @@ export type Answers = Readonly<Record<string, (input: never) => unknown>>
 
 export interface StandIn {
   readonly client: Client
-  /** What was asked of one method, in order. */
+  /** The inputs of all calls to a method, in order. */
   readonly inputsOf: (name: string) => readonly unknown[]
-  /** The set-up as the program has it. */
   readonly kept: () => Setup
-  /** The program found or did something. */
+  /** Simulates a change made by the backend. */
   readonly becomes: (part: Partial<Setup>) => void
-  /** An operation runs, or has come further. */
+  /** Simulates the start or progress of an operation. */
   readonly runs: (operation: Operation) => void
-  /** The program says no more of it but this. */
+  /** Fails the setup stream. */
   readonly breaks: (error: AppError) => void
 }
 
@@ -78,7 +76,7 @@ export function standIn(first: Setup, answers: Answers = {}): StandIn {
       calls.push({ name, input })
       const answer = answers[name] ?? usual[name]
       const parsed: unknown = method.input.parse(input)
-      // The answers of a test know their own input.
+      // Each test handler declares its own input type.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
       return method.output.parse(await answer?.(parsed as never))
     },

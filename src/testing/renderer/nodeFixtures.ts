@@ -1,4 +1,4 @@
-// Links and machines of nodes for unit tests: whole and valid, with only what a test is about spelled out.
+// Test factories for node connections and host details.
 import type { NodeLink, NodeMachine } from '../../shared/model/nodeLink.ts'
 
 const at = '2026-01-01T10:00:00.000Z'

@@ -1,4 +1,3 @@
-// What main would answer to a question about an action, for unit tests.
 import type { ActionPreview } from '../../shared/model/operation.ts'
 
 export const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({

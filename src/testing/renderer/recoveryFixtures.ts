@@ -1,4 +1,4 @@
-// A swarm that lost its quorum, for unit tests: whole and valid, with only what a test is about spelled out.
+// Test factories for a swarm that has lost its quorum.
 import type { ManagerOutlook, Recovery } from '../../shared/model/swarm.ts'
 
 export const manager = (part: Partial<ManagerOutlook> = {}): ManagerOutlook => ({

@@ -1,4 +1,4 @@
-// Set-ups for tests and for looking at the screens: whole and valid, with only what a test is about spelled out.
+// Factories for setups, used in tests and screenshots.
 import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type {
@@ -44,7 +44,7 @@ export const check = (machineId: string, part: Partial<MachineCheck> = {}): Mach
   ...part,
 })
 
-/** Every pair of these, all open; the management port only to the managers. */
+/** Successful probes between every pair of servers. The management port is probed only on managers. */
 export const reachAll = (ids: readonly string[], managers: readonly string[] = ids): readonly ReachProbe[] =>
   ids.flatMap((from) =>
     ids
@@ -93,7 +93,6 @@ export const draft = (part: Partial<Setup> = {}): Setup => ({
   ...part,
 })
 
-/** With other choices in it. */
 export const choosing = (setup: Setup, part: Partial<Setup['choices']>): Setup => ({
   ...setup,
   choices: { ...setup.choices, ...part },
@@ -101,7 +100,7 @@ export const choosing = (setup: Setup, part: Partial<Setup['choices']>): Setup =
 
 const host = (index: number): string => `10.40.0.${index + 11}`
 
-/** Well machines `fra-1`, `fra-2` …, all checked; `m1`, `m2` … are their ids. */
+/** A setup with healthy, checked servers `fra-1`, `fra-2` and so on, whose IDs are `m1`, `m2` and so on. */
 export function checked(count: number, part: Partial<Setup> = {}): Setup {
   const ids = Array.from({ length: count }, (_, index) => `m${index + 1}`)
   const managers = ids.slice(0, count < 3 ? 1 : 3)
@@ -152,7 +151,7 @@ const withCheck = (setup: Setup, id: string, part: Partial<MachineCheck>): Setup
   checks: setup.checks.map((each) => (each.machineId === id ? { ...each, ...part } : each)),
 })
 
-/** A machine that nothing could be read from, for this reason. */
+/** Makes one server's check fail with the given finding. */
 export const refused = (setup: Setup, id: string, found: Partial<Finding>): Setup =>
   withCheck(
     {
@@ -165,7 +164,6 @@ export const refused = (setup: Setup, id: string, found: Partial<Finding>): Setu
     { facts: null, findings: [finding({ about: 'ssh', severity: 'blocking', ...found })] },
   )
 
-/** It showed a key that nobody has compared. */
 export function notMet(
   setup: Setup,
   id: string,
@@ -189,7 +187,7 @@ export function notMet(
   })
 }
 
-/** The login with its usual keys was refused; a password would be accepted. */
+/** The server rejects the default keys but accepts passwords. */
 export const asksPassword = (setup: Setup, id: string): Setup =>
   refused(setup, id, {
     text: 'It did not accept the agent (1 key)',
@@ -198,7 +196,7 @@ export const asksPassword = (setup: Setup, id: string): Setup =>
     }).toData(),
   })
 
-/** As the picture of the page has it: Docker missing on one, ports closed, and a key to compare. */
+/** Three new servers: Docker is missing on one, and two have closed ports. */
 export function fresh(): Setup {
   const three = withCheck(checked(3), 'm1', {
     findings: [

@@ -1,4 +1,4 @@
-// Plans, checks and revisions for the tests of the stack screens: whole and valid, with only what a test is about spelled out.
+// Test factories for stack plans, checks and revisions.
 import type {
   ComposeProblem,
   PlanField,

@@ -1,4 +1,4 @@
-// Draws a part of a cluster's page in a test, over a client that answers as told and checks its answers by the contract.
+// Renders cluster components against a fake client whose responses are validated by the contract.
 import { MantineProvider } from '@mantine/core'
 import { ModalsProvider } from '@mantine/modals'
 import { Notifications, notifications } from '@mantine/notifications'
@@ -29,29 +29,27 @@ export interface Call {
   readonly input: unknown
 }
 
-/** An answer a method, as in `swarm.details`; a stream is answered with an array of its items and stays open. */
+/** Handlers by method name, such as `swarm.details`. If a stream handler returns an array, the stream stays open. */
 export type Answers = Readonly<Record<string, (input: never, signal: AbortSignal) => unknown>>
 
 export interface ClusterScene {
   readonly answers?: Answers
   readonly picture?: Partial<ClusterPicture>
-  /** Renders as in the desktop app; `answers` then also serves `desktop.*`. */
+  /** Renders as in the desktop app. The handlers then also serve `desktop.*`. */
   readonly isDesktop?: boolean
 }
 
 export interface DrawnCluster {
-  /** What was asked of the program, without the streams. */
+  /** All requests except streams. */
   readonly calls: readonly Call[]
   readonly inputsOf: (name: string) => readonly unknown[]
-  /** Everything that the page keeps of its questions and answers, as text. */
+  /** The query cache as JSON. */
   readonly kept: () => string
-  /** Tells of an operation as the program would. */
   readonly operate: (operation: Operation) => void
   readonly setPicture: (part: Partial<ClusterPicture>) => void
-  /** Draws something else in the page's place, as a parent does when its data changed. */
   readonly show: (next: ReactNode) => void
   readonly leave: () => void
-  /** Where the page is now. */
+  /** The current route. */
   readonly path: () => string
 }
 
@@ -64,7 +62,7 @@ export const connected = {
   apiVersion: '1.51',
 } as const
 
-/** Three managers and a worker, the first one leading and connected. */
+/** The first manager is the leader. */
 export const threeManagers = [1, 2, 3].map((index) =>
   node({
     id: `n${index}`,
@@ -78,7 +76,7 @@ export function drawCluster(
   page: ReactNode,
   { answers = {}, picture: part = {}, isDesktop = false }: ClusterScene = {},
 ): DrawnCluster {
-  // They live outside React, and so outlive a test.
+  // Notifications live outside React, so they would leak between tests.
   notifications.clean()
   const calls: Call[] = []
   const operationQueue = queue<{ reset: boolean; operations: Operation[]; removed: string[] }>()
@@ -135,7 +133,7 @@ export function drawCluster(
   }
   const answer = (name: string, input: unknown, signal: AbortSignal): unknown => {
     const found = answers[name] ?? usual[name]
-    // The answers of a test know their own input.
+    // Each test handler declares its own input type.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return found?.(input as never, signal)
   }
@@ -151,7 +149,7 @@ export function drawCluster(
       async *listen(name, method, input, signal) {
         const given = answer(name, method.input.parse(input), signal ?? new AbortController().signal)
         for await (const item of isIterable(given) ? given : []) yield method.output.parse(item)
-        // A list is what has come so far; a generator ends where it ends.
+        // An array leaves the stream open, but a generator ends it.
         if (given === undefined || Array.isArray(given)) await new Promise(() => {})
       },
     },
@@ -214,7 +212,7 @@ const isVoid = (name: string): boolean => voids.includes(name)
 const isIterable = (value: unknown): value is AsyncIterable<unknown> | Iterable<unknown> =>
   typeof value === 'object' && value !== null && (Symbol.asyncIterator in value || Symbol.iterator in value)
 
-/** Items as they are added, for ever. */
+/** An async queue that never ends. */
 function queue<T>() {
   const waiting: T[] = []
   let wake = (): void => {}
@@ -233,10 +231,10 @@ function queue<T>() {
   }
 }
 
-// axe looks for fonts that draw icons; jsdom draws nothing.
+// axe uses a canvas to detect icon fonts, which jsdom does not implement.
 Object.defineProperty(HTMLCanvasElement.prototype, 'getContext', { value: () => null })
 
-/** What axe finds on the whole page, a line a finding. Colours need a browser and are judged there. */
+/** Returns one line per axe violation. Color contrast needs a real browser and is tested there. */
 export async function accessibilityFindings(): Promise<readonly string[]> {
   const { violations } = await axe.run(document.body, {
     rules: { 'color-contrast': { enabled: false }, region: { enabled: false } },

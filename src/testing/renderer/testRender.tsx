@@ -1,4 +1,4 @@
-// Draws a part of a page in a test, with theme and router around it; nothing moves.
+// Renders a component with the theme and a router, without animations.
 import { MantineProvider } from '@mantine/core'
 import { render } from '@testing-library/react'
 import type { ReactNode } from 'react'
@@ -8,12 +8,10 @@ import { theme } from '../../renderer/theme/theme.ts'
 import { SharedTooltip } from '../../renderer/ui/SharedTooltip.tsx'
 
 export interface RenderedPage {
-  /** Draws something else in its place, as a parent does when its data changed. */
   readonly show: (next: ReactNode) => void
   readonly leave: () => void
 }
 
-/** @param at the address the page is opened at */
 export function renderPage(page: ReactNode, at = '/'): RenderedPage {
   const around = (inner: ReactNode) => (
     <MantineProvider theme={theme} cssVariablesResolver={cssVariablesResolver} env="test">

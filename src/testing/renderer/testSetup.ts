@@ -1,4 +1,4 @@
-// What jsdom lacks and the components need: matchMedia, ResizeObserver, scrolling, and the matchers of jest-dom.
+// Adds the jest-dom matchers and stubs the browser APIs that jsdom lacks: matchMedia, ResizeObserver and scrolling.
 import '@testing-library/jest-dom/vitest'
 import { cleanup, configure } from '@testing-library/react'
 import { afterAll, afterEach, vi } from 'vitest'
@@ -8,7 +8,7 @@ afterAll(() => {
   localStorage.clear()
   sessionStorage.clear()
 })
-// What is waited for comes, or the test hangs: how fast is no matter, on a machine that does three other things meanwhile.
+// A generous timeout keeps tests from failing on a busy machine.
 configure({ asyncUtilTimeout: 20_000 })
 
 class NoResizeObserver implements ResizeObserver {
@@ -21,7 +21,7 @@ globalThis.ResizeObserver ??= NoResizeObserver
 Object.defineProperty(window, 'matchMedia', {
   writable: true,
   value: (query: string) => ({
-    // Nothing slides or fades: what a test looks for is there at once, on a busy machine too.
+    // Reduced motion disables transitions, so elements appear immediately.
     matches: query === '(prefers-reduced-motion: reduce)',
     media: query,
     onchange: null,
@@ -33,7 +33,7 @@ Object.defineProperty(window, 'matchMedia', {
   }),
 })
 
-// Fields that grow with their text look at the page's fonts, and CodeMirror measures text.
+// Autosizing inputs use `document.fonts`, and CodeMirror measures text ranges.
 Object.defineProperty(document, 'fonts', { value: new EventTarget(), configurable: true })
 const none = { x: 0, y: 0, width: 0, height: 0, top: 0, left: 0, right: 0, bottom: 0, toJSON: () => '' }
 Range.prototype.getClientRects = () => Object.assign([], { item: () => null })
@@ -41,7 +41,7 @@ Range.prototype.getBoundingClientRect = () => none
 
 Element.prototype.scrollIntoView = vi.fn()
 Element.prototype.scrollTo = vi.fn()
-// jsdom lays nothing out: give elements a size, so that virtual rows are drawn.
+// jsdom has no layout, and virtualized rows only render if elements have a size.
 for (const [name, pixels] of [
   ['offsetHeight', 28],
   ['offsetWidth', 1200],

@@ -1,4 +1,4 @@
-// The lines of a chart, drawn by uPlot in the colours of the theme. Scales, marks and cross-hair are HTML above it (TimeChart).
+// Draws a chart's lines with uPlot in the theme's colors. TimeChart overlays the axes, markers and crosshair as HTML.
 import { useComputedColorScheme } from '@mantine/core'
 import { useElementSize } from '@mantine/hooks'
 import { memo, useEffect, useRef } from 'react'
@@ -11,24 +11,24 @@ export type Values = readonly (number | null)[]
 export interface PlotLine {
   readonly values: Values
   readonly colour: Role
-  /** Tells lines apart whose colours are close. */
+  /** Distinguishes lines with similar colors. */
   readonly dashed: boolean
 }
 
 export interface LinePlotProps {
-  /** Milliseconds since 1970; all values are as many. */
+  /** Epoch milliseconds. Every series has the same length. */
   readonly times: readonly number[]
   readonly lines: readonly PlotLine[]
-  /** Drawn in grey behind the lines. */
+  /** A gray range behind the lines. */
   readonly band: { readonly lowest: Values; readonly highest: Values } | null
   readonly filled: boolean
-  /** The scale runs from 0 to here. */
+  /** The maximum of the Y axis, which starts at 0. */
   readonly top: number
-  /** Values with a hairline across. */
+  /** The values that get a horizontal grid line. */
   readonly grid: readonly number[]
 }
 
-/** Drawn anew when its data, its size or the colour scheme change: a millisecond or two, every few seconds. */
+/** The plot is rebuilt when its data, size or color scheme changes, which takes only 1 to 2 ms. */
 export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top, grid }: LinePlotProps) {
   const { ref, width, height } = useElementSize()
   const host = useRef<HTMLDivElement>(null)
@@ -40,7 +40,7 @@ export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top
     const last = times.at(-1)
     if (element === null || width === 0 || height === 0 || first === undefined || last === undefined)
       return undefined
-    // Some browsers refuse a canvas, to keep pages from recognising them; the values can be read all the same.
+    // Some browsers block canvas to prevent fingerprinting. The values remain readable through the crosshair.
     if (document.createElement('canvas').getContext('2d') === null) return undefined
     const colour = (role: Role): string => roles[role][scheme]
     const grey = colour('text3')
@@ -66,7 +66,7 @@ export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top
         bands: band === null ? [] : [{ series: [1, 2], fill: translucent(grey, 0.18) }],
         series: [
           {},
-          // Without a line the scale has no end.
+          // uPlot needs at least one series to set up the scale.
           ...(lines.length === 0 ? [hidden] : []),
           ...(band === null ? [] : [hidden, hidden]),
           ...lines.map((line) => ({
@@ -96,7 +96,7 @@ export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top
   )
 })
 
-/** @param hex as in `#1F978E` */
+/** @param hex a six-digit color such as `#1F978E` */
 const translucent = (hex: string, alpha: number): string =>
   `${hex}${Math.round(alpha * 255)
     .toString(16)

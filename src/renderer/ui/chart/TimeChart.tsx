@@ -1,5 +1,5 @@
-// Values over time: lines, what bounds them, what happened meanwhile, and a cross-hair that pointer and arrow keys move.
-// Charts that share `cursor` have one cross-hair. Dragging, or Shift with the arrows and Enter, zooms in; Escape goes back.
+// A time series chart with limits, event markers and a crosshair that follows the pointer or the arrow keys. Charts that
+// share `cursor` share the crosshair. Drag, or use Shift+arrows and Enter, to zoom in. Escape zooms out.
 import { Tooltip } from '@mantine/core'
 import { useElementSize } from '@mantine/hooks'
 import { useMemo, useRef, useState, type KeyboardEvent, type PointerEvent, type ReactNode } from 'react'
@@ -11,42 +11,42 @@ import { LinePlot, type LinePlotProps, type PlotLine } from './LinePlot.tsx'
 import classes from './TimeChart.module.css'
 
 export interface ChartLine extends PlotLine {
-  /** As in `shop_api.3`. */
+  /** For example, `shop_api.3`. */
   readonly name: string
-  /** Stands at its end where there are several, as in `.3`. */
+  /** Labels the end of the line if there are several lines, such as `.3`. */
   readonly short: string
 }
 
 export interface ChartMark {
   readonly at: number
-  /** Short, as in `2.14.1`. */
+  /** A short label, such as `2.14.1`. */
   readonly label: string
-  /** What happened, on hover. */
+  /** The tooltip. */
   readonly text: string
-  /** The address that tells more. */
+  /** Links to the event's details. */
   readonly to: string
 }
 
-/** Something that happened at one moment, as the end of a task. */
+/** A point event, such as a task exit. */
 export interface ChartDot {
   readonly at: number
   readonly value: number
   readonly text: string
-  /** Nobody asked for it. */
+  /** Whether the event was unexpected, such as a crash. */
   readonly isBad: boolean
 }
 
 export interface ChartCursor {
-  /** Milliseconds since 1970. */
+  /** Epoch milliseconds. */
   readonly at: number
-  /** Stays when the pointer leaves. */
+  /** A pinned crosshair stays when the pointer leaves. */
   readonly pinned: boolean
 }
 
 export interface TimeChartProps extends Omit<LinePlotProps, 'lines' | 'grid'> {
   readonly label: string
   readonly lines: readonly ChartLine[]
-  /** Labels of the scale, each with its line across. */
+  /** The Y axis labels. Each has a grid line. */
   readonly scale: readonly { readonly value: number; readonly text: string }[]
   readonly ticks: readonly { readonly at: number; readonly label: string }[]
   readonly bounds: readonly {
@@ -55,14 +55,14 @@ export interface TimeChartProps extends Omit<LinePlotProps, 'lines' | 'grid'> {
     readonly text: string
   }[]
   readonly marks: readonly ChartMark[]
-  /** Whether the Tab key stops at them. */
+  /** Whether the markers are in the tab order. */
   readonly hasMarkStops: boolean
   readonly dots: readonly ChartDot[]
   readonly gaps: readonly (Gap & { readonly text: string })[]
   readonly timeText: (at: number) => string
-  /** All values at one reading, in words. */
+  /** Describes all values of one sample for screen readers. */
   readonly valuesText: (index: number) => string
-  /** Those at the cross-hair to look at, beside it. */
+  /** The tooltip content next to the crosshair. */
   readonly box: ReactNode
   readonly cursor: ChartCursor | null
   readonly onCursor: (cursor: ChartCursor | null) => void
@@ -72,7 +72,7 @@ export interface TimeChartProps extends Omit<LinePlotProps, 'lines' | 'grid'> {
 
 const leastDrag = 5
 
-/** Gaps below that say what they are only on hover; percent. */
+/** Narrower gaps show their label only on hover. */
 const narrow = 15
 
 export function TimeChart(props: TimeChartProps) {
@@ -81,7 +81,7 @@ export function TimeChart(props: TimeChartProps) {
   const last = times.at(-1) ?? 1
   const plot = useRef<HTMLDivElement>(null)
   const [isHere, setHere] = useState(false)
-  /** The other end of what is being chosen. */
+  /** The start of the range being selected. */
   const [anchor, setAnchor] = useState<number | null>(null)
   const pressedAt = useRef(0)
   const grid = useMemo(() => props.scale.map((each) => each.value), [props.scale])
@@ -151,7 +151,7 @@ export function TimeChart(props: TimeChartProps) {
     event.preventDefault()
   }
 
-  // The time at the cross-hair stands over those beside it.
+  // Hide ticks that the crosshair's time label would cover.
   const freeTicks = props.ticks.filter(
     (tick) => shownAt === null || Math.abs(across(tick.at) - across(shownAt)) > 8,
   )
@@ -173,7 +173,7 @@ export function TimeChart(props: TimeChartProps) {
         role="slider"
         tabIndex={0}
         aria-label={`${label} over time`}
-        aria-description="Arrow keys move the cross-hair, Enter pins it. Shift with the arrows chooses a span, Enter zooms in, Escape goes back."
+        aria-description="Use the arrow keys to move the crosshair and Enter to pin it. Hold Shift to select a range, then press Enter to zoom in. Escape zooms out."
         aria-valuemin={0}
         aria-valuemax={Math.max(0, times.length - 1)}
         aria-valuenow={index ?? Math.max(0, times.length - 1)}
@@ -266,7 +266,7 @@ export function TimeChart(props: TimeChartProps) {
           </>
         )}
       </div>
-      {/* Beside the plot, because a slider has no controls within. */}
+      {/* Outside the plot, because a slider must not contain interactive elements. */}
       <div className={classes.marks}>
         {marks.map((mark, index) => (
           <div
@@ -307,7 +307,7 @@ interface LineEndsProps {
   readonly up: (value: number) => number
 }
 
-/** Names at the right end of the lines, apart enough to be read. */
+/** Labels at the right end of the lines, spaced so that they do not overlap. */
 function LineEnds({ lines, up }: LineEndsProps) {
   const { ref, height } = useElementSize()
   const ends = lines.flatMap((line) => {
@@ -330,6 +330,6 @@ function LineEnds({ lines, up }: LineEndsProps) {
   )
 }
 
-/** Text near an end of the axis stays within it. */
+/** Aligns labels near either end of the axis so that they do not overflow. */
 const edgeOf = (percent: number): 'left' | 'right' | undefined =>
   percent < 5 ? 'left' : percent > 95 ? 'right' : undefined

@@ -13,8 +13,8 @@ import {
 
 const mib = 2 ** 20
 
-describe('the end of a scale', () => {
-  it('is the next number whose half is round, too', () => {
+describe('the axis maximum', () => {
+  it('is the next round number with a round half', () => {
     expect([0, 0.55, 2, 5.3, 63, 1234].map(roundTop)).toEqual([1, 0.6, 2, 6, 80, 1600])
   })
   it('is round in binary units for bytes', () => {
@@ -27,9 +27,9 @@ describe('the end of a scale', () => {
   })
 })
 
-describe('gapsIn', () => {
+describe('findGaps', () => {
   const times = [0, 10, 20, 30, 40, 50]
-  it('finds where no line has a value, from the last one before to the first one after', () => {
+  it('finds ranges without data, bounded by the neighboring values', () => {
     const lines = [
       [null, null, 1, null, null, 1],
       [null, null, null, null, null, 2],
@@ -39,39 +39,39 @@ describe('gapsIn', () => {
       { from: 20, to: 50 },
     ])
   })
-  it('reaches to the end, and takes no notice of one missing reading', () => {
+  it('finds a trailing gap and ignores a single missing sample', () => {
     expect(gapsIn(times, [[1, null, 1, 1, null, null]])).toEqual([{ from: 30, to: 50 }])
   })
 })
 
-it('finds the reading nearest to a time, also beyond the ends', () => {
+it('finds the nearest sample and clamps times outside the range', () => {
   expect([-5, 14, 16, 99].map((at) => nearestIndex([0, 10, 20], at))).toEqual([0, 1, 2, 2])
 })
 
-it('says what a line comes to; a line without values comes to nothing', () => {
+it('summarizes a series, or returns null if it has no values', () => {
   expect(spreadOf([1, null, 3, 5])).toEqual({ last: 5, lowest: 1, mean: 3, highest: 5 })
   expect(spreadOf([null, null])).toBeNull()
 })
 
-it('moves labels apart and keeps them in sight', () => {
+it('separates labels and keeps them within the chart', () => {
   expect(spreadOut([50, 50, 99], 10, 100)).toEqual([50, 60, 99])
   expect(spreadOut([98, 99], 10, 100)).toEqual([90, 100])
 })
 
-it('puts the box where fewer values lie', () => {
+it('puts the tooltip in the half with fewer points', () => {
   const high = [{ values: [9, 9, 9, 9] }]
   const low = [{ values: [1, 1, 1, 1] }]
   expect([isUpperHalfFree(high, 2, 10), isUpperHalfFree(low, 2, 10)]).toEqual([false, true])
 })
 
-it('puts labels of changes soon after each other in rows of their own', () => {
+it('puts overlapping marker labels in separate rows', () => {
   const mark = (place: number, label: string) => ({ place, label, isAfter: place < 25 })
   expect(labelRows([mark(2, '1.0'), mark(70, '2.0'), mark(88, 'Settings changed'), mark(92, '3.0')])).toEqual(
     [0, 0, 1, 0],
   )
 })
 
-it('makes one mark of what changed at nearly the same time', () => {
+it('merges markers for nearly simultaneous changes', () => {
   const mark = (place: number, label: string) => ({ place, label, text: `web ${label}` })
   expect(mergedMarks([mark(50, '2.0'), mark(51, '2.0'), mark(80, '3.0'), mark(81, 'Scale to 2')])).toEqual([
     { place: 50, label: '2.0', text: 'web 2.0; web 2.0' },

@@ -1,25 +1,25 @@
-// Where things stand in a chart: the end of its scale, the readings around a time, what was not recorded.
+// Chart layout calculations: axis ranges, sample lookup, data gaps and label placement.
 import type { Values } from './LinePlot.tsx'
 
 const roundSteps = [1, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10]
 
-/** The end of a scale that holds `highest`: a round number whose half is round, too. */
+/** An axis maximum of at least `highest`, chosen so that both it and its half are round numbers. */
 export function roundTop(highest: number): number {
   if (highest <= 0) return 1
   const power = 10 ** Math.floor(Math.log10(highest / 2))
   const step = roundSteps.find((each) => each * power >= highest / 2 - power / 1e9) ?? 10
-  // Without the last digits of what a processor makes of 0.1.
+  // Removes floating-point noise.
   return Number((step * power * 2).toPrecision(6))
 }
 
-/** The same for bytes, where 1.5 GiB and 768 MiB are round; 1 KiB at least. */
+/** An axis maximum that is round in binary units, such as 768 MiB or 1.5 GiB. At least 1 KiB. */
 export function roundBytesTop(highest: number): number {
   if (highest <= 1024) return 1024
   const power = 2 ** Math.floor(Math.log2(highest))
   return highest <= power ? power : highest <= power * 1.5 ? power * 1.5 : power * 2
 }
 
-/** The greatest of all known values; 0 where there is none. */
+/** Returns 0 if there are no values. */
 export const highestOf = (lines: readonly Values[]): number =>
   lines.reduce((most, values) => values.reduce<number>((max, value) => Math.max(max, value ?? 0), most), 0)
 
@@ -35,7 +35,7 @@ export interface Gap {
   readonly to: number
 }
 
-/** The spans in which no line has a value: nothing was recorded. One missing reading alone is none. */
+/** Finds the ranges in which no line has data. A single missing sample does not count. */
 export function gapsIn(times: readonly number[], lines: readonly Values[]): readonly Gap[] {
   const gaps: Gap[] = []
   let start: number | null = null
@@ -45,7 +45,7 @@ export function gapsIn(times: readonly number[], lines: readonly Values[]): read
     const isEnd = index === times.length - 1
     if (start === null || (isEmpty && !isEnd)) continue
     const missing = index - start + (isEmpty ? 1 : 0)
-    // A gap reaches from the last value before it to the first one after it.
+    // A gap extends from the last value before it to the first value after it.
     if (missing > 1) gaps.push({ from: times[Math.max(0, start - 1)] ?? time, to: time })
     start = null
   }
@@ -59,7 +59,7 @@ export interface Spread {
   readonly highest: number
 }
 
-/** What a line says in four numbers; null where it has no value. */
+/** Returns null if the series has no values. */
 export function spreadOf(values: Values): Spread | null {
   const known = values.filter((value) => value !== null)
   if (known.length === 0) return null
@@ -71,7 +71,7 @@ export function spreadOf(values: Values): Spread | null {
   }
 }
 
-/** Places from the bottom up, moved so that none is nearer than `least` to the next one, and all stay within `height`. */
+/** Moves positions, measured from the bottom, so that they are at least `minGap` apart and within `height`. */
 export function spreadOut(places: readonly number[], least: number, height: number): readonly number[] {
   const order = places.map((_, index) => index).sort((a, b) => (places[a] ?? 0) - (places[b] ?? 0))
   const spread = [...places]
@@ -88,7 +88,7 @@ export function spreadOut(places: readonly number[], least: number, height: numb
   return spread
 }
 
-/** Whether a box beside reading `index` hides fewer lines at the top than at the bottom. */
+/** Whether a tooltip near sample `index` covers fewer points in the upper half than in the lower half. */
 export function isUpperHalfFree(
   lines: readonly { readonly values: Values }[],
   index: number,
@@ -101,7 +101,6 @@ export function isUpperHalfFree(
   return near.filter((value) => value > top / 2).length <= near.length / 2
 }
 
-/** Marks nearer than this are one; percent. */
 const together = 2.5
 
 interface Placed {
@@ -110,7 +109,7 @@ interface Placed {
   readonly text: string
 }
 
-/** One mark for what happened at nearly the same time, such as a deploy of several services. @param marks by their place */
+/** Merges markers for nearly simultaneous events, such as a deploy of several services. */
 export function mergedMarks<Mark extends Placed>(marks: readonly Mark[]): readonly Mark[] {
   const groups: [Mark, ...Mark[]][] = []
   for (const mark of marks.toSorted((a, b) => a.place - b.place)) {
@@ -130,13 +129,13 @@ export function mergedMarks<Mark extends Placed>(marks: readonly Mark[]): readon
   })
 }
 
-/** The width of a letter in a small chart, and of the longest label; percent. */
+/** Estimates for a small chart, as percentages of its width. */
 const letter = 1.6
 const longestLabel = 26
 
 /**
- * In which row below the top each label stands, so that none covers another.
- * @param marks `place` in percent: a label ends there, or begins where there is no room before it
+ * Assigns each label to a row so that no labels overlap.
+ * @param marks `place` is the X position in percent. A label ends there, or starts there if `isAfter` is set.
  */
 export function labelRows(
   marks: readonly { readonly place: number; readonly label: string; readonly isAfter: boolean }[],

@@ -1,17 +1,16 @@
-// What can be done with the ticked rows. It docks under the table and never covers rows.
+// Bulk actions for the selected rows. The bar sits below the table and never covers rows.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import classes from './DataTable.module.css'
 
 export interface BulkBarProps {
   readonly names: readonly string[]
-  /** How many of them the filter hides. */
+  /** The number of selected rows that the filter hides. */
   readonly hidden: number
   readonly actions: ReactNode
   readonly onClear: () => void
 }
 
-/** Count, names, actions, and Clear (Esc). */
 export function BulkBar({ names, hidden, actions, onClear }: BulkBarProps) {
   return (
     <div className={classes.bulk} role="region" aria-label="Selected rows">

@@ -1,18 +1,17 @@
-// The choice of columns. What was dropped for want of width is said, not hidden.
+// The column picker. It also marks columns that are hidden because the table is too narrow.
 import { ActionIcon, Menu, Tooltip } from '@mantine/core'
 import { IconColumns3 } from '@tabler/icons-react'
 import classes from './DataTable.module.css'
 
 export interface ColumnMenuProps {
   readonly columns: readonly { readonly id: string; readonly label: string }[]
-  /** Ids the user hides. */
+  /** The IDs of columns that the user has hidden. */
   readonly hidden: ReadonlySet<string>
-  /** Ids that do not fit at this width. */
+  /** The IDs of columns that do not fit. */
   readonly dropped: ReadonlySet<string>
   readonly onToggle: (id: string) => void
 }
 
-/** A menu of ticks. */
 export function ColumnMenu({ columns, hidden, dropped, onToggle }: ColumnMenuProps) {
   return (
     <Menu position="bottom-end">
@@ -31,7 +30,7 @@ export function ColumnMenu({ columns, hidden, dropped, onToggle }: ColumnMenuPro
             checked={!hidden.has(column.id)}
             rightSection={
               !hidden.has(column.id) && dropped.has(column.id) ? (
-                <span className={classes.noRoom}>no room</span>
+                <span className={classes.noRoom}>does not fit</span>
               ) : null
             }
             onChange={() => onToggle(column.id)}

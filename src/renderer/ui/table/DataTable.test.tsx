@@ -1,4 +1,3 @@
-// The table as its reader uses it: filter, sort, facets, ticks, keys, and rows that hold still.
 import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import type { ReactNode } from 'react'
@@ -96,14 +95,14 @@ const address = () => screen.getByLabelText('address').textContent
 beforeEach(() => localStorage.clear())
 
 describe('DataTable', () => {
-  it('shows rows in the order of the default sort, and the reason of a row that is not well', () => {
+  it('shows rows in the default order, with the reason for an unhealthy row', () => {
     renderPage(<Page rows={basket} />)
     expect(names()).toEqual(['apple', 'cherry', 'pear'])
     expect(screen.getByText('has a worm')).toBeVisible()
     expect(screen.getByRole('grid', { name: 'Fruit' })).toHaveAttribute('aria-rowcount', '4')
   })
 
-  it('sorts by a head, again for the other direction, and keeps that in the address', async () => {
+  it('sorts on a header click, reverses on a second click, and stores the sort in the URL', async () => {
     renderPage(<Page rows={basket} />)
     await userEvent.click(screen.getByRole('button', { name: 'Grams' }))
     expect(names()).toEqual(['cherry', 'apple', 'pear'])
@@ -112,7 +111,7 @@ describe('DataTable', () => {
     expect(address()).toContain('sort=-grams')
   })
 
-  it('filters by words in any order, also by values of facets, and keeps the filter in the address', async () => {
+  it('filters by words in any order and by facet values, and stores the filter in the URL', async () => {
     renderPage(<Page rows={basket} />)
     await userEvent.type(screen.getByRole('textbox', { name: 'Filter' }), 'PL ap')
     expect(names()).toEqual(['apple'])
@@ -122,13 +121,13 @@ describe('DataTable', () => {
     expect(names()).toEqual(['cherry'])
   })
 
-  it('offers to show all where nothing matches', async () => {
+  it('offers to show all rows if nothing matches', async () => {
     renderPage(<Page rows={basket} />, '/?q=melon&kind=stone')
     await userEvent.click(screen.getByRole('button', { name: 'Show all 3' }))
     expect(names()).toEqual(['apple', 'cherry', 'pear'])
   })
 
-  it('narrows down by a facet and counts what the others would show', async () => {
+  it('filters by a facet and keeps the counts of its other values', async () => {
     renderPage(<Page rows={basket} />)
     const kinds = screen.getByRole('group', { name: 'Kind' })
     await userEvent.click(within(kinds).getByRole('button', { name: 'stone 1' }))
@@ -138,14 +137,14 @@ describe('DataTable', () => {
     expect(address()).toContain('kind=stone')
   })
 
-  it('comes back from an address with the same filter, sort and ticks', () => {
+  it('restores the filter, sort and selection from the URL', () => {
     renderPage(<Page rows={basket} />, '/?q=p&sort=-grams&sel=id-pear')
     expect(names()).toEqual(['pear', 'apple'])
     expect(screen.getByRole('region', { name: 'Selected rows' })).toHaveTextContent('1 selected')
     expect(screen.getByRole('button', { name: 'Eat 1' })).toBeVisible()
   })
 
-  it('ticks a range with shift and clears it with Escape', async () => {
+  it('selects a range with Shift and clears it with Escape', async () => {
     renderPage(<Page rows={basket} />)
     await userEvent.click(screen.getByRole('checkbox', { name: 'Select apple' }))
     const user = userEvent.setup()
@@ -157,7 +156,7 @@ describe('DataTable', () => {
     expect(screen.queryByRole('region', { name: 'Selected rows' })).toBeNull()
   })
 
-  it('is used by keyboard alone: slash, arrow down, space, enter', async () => {
+  it('supports the keyboard: slash, arrow keys, Space and Enter', async () => {
     renderPage(<Page rows={basket} />)
     await userEvent.keyboard('/')
     expect(screen.getByRole('textbox', { name: 'Filter' })).toHaveFocus()
@@ -169,7 +168,7 @@ describe('DataTable', () => {
     expect(address()).toBe('/fruit/pear')
   })
 
-  it('opens a row on a click, but not beside its tick; slash leads to the filter from a tick, too', async () => {
+  it('opens a row on a click outside the checkbox cell, and handles slash from a checkbox', async () => {
     renderPage(<Page rows={basket} />)
     await userEvent.click(screen.getByRole('checkbox', { name: 'Select cherry' }))
     await userEvent.keyboard('/')
@@ -182,7 +181,7 @@ describe('DataTable', () => {
     expect(address()).toBe('/fruit/pear')
   })
 
-  it('opens its pane with space, follows the arrows in it and closes it with Escape; x ticks', async () => {
+  it('opens the pane with Space, follows the arrow keys, selects with x and closes with Escape', async () => {
     renderPage(<Page rows={basket} pane={About} paneBelow />)
     await userEvent.keyboard('/{ArrowDown}{ArrowDown}')
     expect(screen.queryByRole('complementary')).toBeNull()
@@ -196,7 +195,7 @@ describe('DataTable', () => {
     expect(screen.getByRole('checkbox', { name: 'Select pear' })).toBeChecked()
   })
 
-  it('shows the marked row beside the others in a wide window, where two clicks open it', async () => {
+  it('shows a side pane in a wide window and opens rows on double click', async () => {
     const width = vi.spyOn(HTMLElement.prototype, 'clientWidth', 'get').mockReturnValue(2300)
     renderPage(<Page rows={basket} pane={About} />)
     expect(screen.getByRole('complementary')).toHaveTextContent('all about apple')
@@ -211,14 +210,14 @@ describe('DataTable', () => {
     width.mockRestore()
   })
 
-  it('keeps every tick of quick keys', async () => {
+  it('does not lose selections during rapid key presses', async () => {
     renderPage(<Page rows={basket} />)
     await userEvent.setup({ delay: null }).keyboard('/{ArrowDown} {ArrowDown} {ArrowDown} ')
     expect(screen.getByRole('button', { name: 'Eat 3' })).toBeVisible()
     expect(address()).toContain('sel=id-apple&sel=id-cherry&sel=id-pear')
   })
 
-  it('follows a link that asks for something else', async () => {
+  it('applies the table state from a followed link', async () => {
     renderPage(<Page rows={basket} />, '/?q=pear')
     expect(names()).toEqual(['pear'])
     await userEvent.click(screen.getByRole('link', { name: 'stones' }))
@@ -253,7 +252,7 @@ describe('DataTable', () => {
     expect(names()).toEqual(['fig', 'pear', 'apple', 'cherry'])
   })
 
-  it('copies marked rows as a spreadsheet takes them', () => {
+  it('copies highlighted rows as tab-separated text', () => {
     renderPage(<Page rows={basket} />)
     getSelection()?.selectAllChildren(screen.getByRole('grid'))
     const setData = vi.fn()
@@ -265,7 +264,7 @@ describe('DataTable', () => {
     getSelection()?.removeAllRanges()
   })
 
-  it('draws no row again that did not change', () => {
+  it('re-renders only changed rows', () => {
     const drawn = vi.fn((row: Fruit) => row.name)
     const counted = [{ ...columns[0], id: 'name', label: 'Name', width: 200, cell: drawn }]
     const view = renderPage(<Page rows={basket} columns={counted} />)
@@ -276,7 +275,7 @@ describe('DataTable', () => {
     expect(drawn.mock.calls.map(([row]) => row.name)).toEqual(['cherry'])
   })
 
-  it('draws only some of a thousand rows', () => {
+  it('renders only a subset of a thousand rows', () => {
     const many = Array.from({ length: 1000 }, (_, index) => fruit(`apple ${index}`, 'pome', index))
     renderPage(<Page rows={many} />)
     expect(screen.getAllByRole('row').length).toBeLessThan(100)
@@ -284,7 +283,7 @@ describe('DataTable', () => {
     expect(names().slice(0, 3)).toEqual(['apple 0', 'apple 1', 'apple 2'])
   })
 
-  it('draws only the names of rows that rush by, and all of them once it stands still', async () => {
+  it('renders only names while scrolling fast, and full rows once scrolling stops', async () => {
     const many = Array.from({ length: 1000 }, (_, index) => fruit(`apple ${index}`, 'pome', index))
     renderPage(<Page rows={many} />)
     const scroller = screen.getByRole('grid').parentElement!
@@ -299,7 +298,7 @@ describe('DataTable', () => {
     await waitFor(() => expect(row()).toBe('apple 400400'))
   })
 
-  it('hides a column by choice and remembers it', async () => {
+  it('hides a column and remembers the choice', async () => {
     const first = renderPage(<Page rows={basket} />)
     await userEvent.click(screen.getByRole('button', { name: 'Choose columns' }))
     await userEvent.click(await screen.findByRole('menuitemcheckbox', { name: 'Grams' }))
@@ -309,7 +308,7 @@ describe('DataTable', () => {
     expect(screen.queryByRole('columnheader', { name: 'Grams' })).toBeNull()
   })
 
-  it('teaches where there is no row at all', () => {
+  it('shows the empty state if there are no rows', () => {
     vi.useRealTimers()
     renderPage(<Page rows={[]} />)
     expect(screen.getByText('No fruit')).toBeVisible()

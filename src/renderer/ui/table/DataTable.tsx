@@ -1,5 +1,5 @@
-// The one table of the app: virtual rows, sort, filter, facets, choice of columns, ticks with a bulk bar, full keyboard
-// use, and an order that holds still while the user uses it. Plain `table` markup.
+// The main table component: virtualized rows, sorting, search, facets, a column picker, bulk selection and keyboard
+// navigation. The row order is frozen while the user interacts with it. Uses native `table` markup.
 import { useCallback, useLayoutEffect, useMemo, useRef, type ReactNode } from 'react'
 import { useNavigate } from 'react-router'
 import { LoadingRows } from '../LoadingRows.tsx'
@@ -27,77 +27,77 @@ import classes from './DataTable.module.css'
 
 declare module 'react' {
   interface CSSProperties {
-    /** The columns of each row. */
+    /** The grid template columns of a row. */
     readonly '--tracks'?: string
-    /** The width of reasons. */
+    /** The width of a row's reason line. */
     readonly '--reason'?: string
   }
 }
 
 export interface PaneProps<Row> {
   readonly row: Row
-  /** Beside the rows, so higher than wide; else below them. */
+  /** True if the pane is to the side of the table, and false if it is below. */
   readonly isBeside: boolean
   readonly onClose: () => void
 }
 
 export interface DataTableProps<Row extends object> {
-  /** Names the table for screen readers and its remembered columns, as in `Services`. */
+  /** The accessible name, such as `Services`. Also part of the storage key for the column selection. */
   readonly label: string
   readonly rows: readonly Row[]
   readonly columns: readonly Column<Row>[]
   readonly rowId: (row: Row) => string
-  /** How a row is called in words: filter, ticks, bulk bar. */
+  /** Used for search, checkbox labels and the bulk action bar. */
   readonly rowName: (row: Row) => string
-  /** The name of the row that it stands under, however they are sorted. */
+  /** The name of the row's parent. A child row always follows its parent, regardless of sorting. */
   readonly under?: (row: Row) => string | undefined
   /** Defaults to the `name` column, ascending. */
   readonly defaultSort?: TableSort
   readonly facets?: readonly Facet<Row>[]
   /** A second line that starts under the `name` column, or under the first column if there is none. */
   readonly reason?: (row: Row) => RowReason | null
-  /** Each row has two lines: cells bring both, one above the other. */
+  /** Makes rows tall enough for two-line cells. */
   readonly isTall?: boolean
-  /** Rows that are past, set back in grey. */
+  /** Dims inactive rows. */
   readonly quiet?: (row: Row) => boolean
-  /** Where enter and a click lead; while the pane is open, a click shows the row in it and two clicks lead there. */
+  /** The page that Enter or a click opens. While the pane is open, a click previews the row and a double click opens it. */
   readonly href?: (row: Row) => string
-  /** What they do instead, where they lead to no page. */
+  /** An alternative to `href` for rows that have no page. */
   readonly onOpen?: (row: Row) => void
-  /** Id of the row that the page shows beside the table. */
+  /** The ID of a row to highlight because the page shows its details. */
   readonly current?: string | null
-  /** What a single letter does with the row that has the focus. */
+  /** Handles single-letter shortcuts for the focused row. */
   readonly onLetter?: (key: string, row: Row) => void
-  /** About the marked row: in a wide window it stands beside the rows, which then open on two clicks. */
+  /** A details pane for the active row. In a wide window it is shown at the side, and rows open on double click. */
   readonly pane?: (props: PaneProps<Row>) => ReactNode
-  /** In other windows space opens it below the rows; arrows change the row, Escape closes it. */
+  /** In narrower windows, lets Space open the pane below the table. Arrow keys change the row, and Escape closes it. */
   readonly paneBelow?: boolean
   readonly paneControl?: PaneControl
-  /** What can be done with one row, as a menu at its end. */
+  /** An action menu at the end of each row. */
   readonly menu?: RowMenu<Row>
-  /** The actions on the ticked rows; left out: no ticks. */
+  /** Actions for the selected rows. If omitted, rows have no checkboxes. */
   readonly bulk?: (rows: readonly Row[], clear: () => void) => ReactNode
-  /** With it the table is the page: toolbar with this title (`h1`), and its state in the address. */
+  /** Makes this the page's main table: it gets a toolbar with this `h1`, and stores its state in the URL. */
   readonly title?: ReactNode
-  /** Other pages of the same place, beside the title. */
+  /** Links to sibling pages, next to the title. */
   readonly tabs?: ReactNode
   /** A line between the toolbar and the rows. */
   readonly note?: ReactNode
   /** The right end of the toolbar. */
   readonly create?: ReactNode
-  /** Where there is no row at all. */
+  /** Shown if there are no rows before filtering. */
   readonly empty: ReactNode
-  /** What is being read; null: it is read. */
+  /** The loading message, or null once loaded. */
   readonly loading?: string | null
 }
 
 const BY_NAME: TableSort = { column: 'name', descending: false }
 const tickWidth = 38
-/** Of the width, with the pane beside the rows. */
+/** The table's share of the width while the side pane is open. */
 const listShare = 0.58
 const noFacets: readonly never[] = []
 
-/** See the head of this file. Fills the height it is given and scrolls within. */
+/** Fills the available height and scrolls internally. */
 export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const { rows, rowId, rowName, label, reason, href, onOpen, quiet, loading = null } = props
   const isTall = props.isTall === true
@@ -126,7 +126,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const listWidth = isBeside ? (width ?? 0) * listShare : (width ?? 0)
   const tick = isSelectable ? tickWidth : null
   const ends = outer + (tick ?? outer)
-  // As text: live updates change the rows all the time, but hardly ever these, and with new columns each row is drawn again.
+  // A string keeps the layout memoized while live updates change the rows. A new layout would re-render every row.
   const wantedNow = useMemo(() => wantedWidths(chosen, rows).join(' '), [chosen, rows])
   const layout = useMemo(
     () => tableLayout(chosen, wantedNow.split(' ').map(Number), Math.max(0, listWidth - ends)),
@@ -139,7 +139,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const selection = useRowSelection({ ids, selected: state.selected, onChange: set.setSelected })
   const navigate = useNavigate()
   const { Links, root, follow } = useRowLinks()
-  // The same function for ever, so that no row is drawn again for it.
+  // The ref keeps `open` stable, so that it does not cause rows to re-render.
   const latest = useRef({ byId, href, onOpen })
   useLayoutEffect(() => {
     latest.current = { byId, href, onOpen }
@@ -286,7 +286,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
           )}
           {rows.length > 0 && ids.length === 0 && loading === null && isFiltered && (
             <p className={classes.nothing} role="status">
-              Nothing here matches.{' '}
+              No rows match.{' '}
               <button type="button" className={classes.link} onClick={set.showAll}>
                 Show all {rows.length}
               </button>

@@ -1,4 +1,4 @@
-// The frame of what is told about the marked row: its status and name, what can be done, and the way to its page.
+// The layout of a row's details pane: status, name, actions and a link to its page.
 import { ActionIcon, Button } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
@@ -14,7 +14,7 @@ export interface PaneFrameProps extends Omit<PaneProps<never>, 'row'> {
   readonly name: string
   readonly facts?: ReactNode
   readonly actions?: ReactNode
-  /** The page of the row, where it has one. */
+  /** The row's page, if it has one. */
   readonly to?: string
   readonly children: ReactNode
 }
@@ -49,7 +49,7 @@ export function PaneFrame(props: PaneFrameProps) {
   )
 }
 
-/** A list in a pane: as high as its rows, but at most half of it. */
+/** Sizes a list to its rows, up to half of the pane's height. */
 export function PaneList({ rows, children }: { readonly rows: number; readonly children: ReactNode }) {
   return (
     <div className={classes.list} style={{ flexBasis: headsHeight + Math.max(1, rows) * rowHeight }}>
@@ -58,6 +58,6 @@ export function PaneList({ rows, children }: { readonly rows: number; readonly c
   )
 }
 
-/** Of the panel and of the table, with a line to spare. */
+/** The panel header and table header, plus one spare line. */
 const headsHeight = 110
 const rowHeight = 28

@@ -1,4 +1,4 @@
-// Shows the details of the marked row, or gives their room to the rows.
+// Shows or hides the details pane.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconLayoutBottombar, IconLayoutSidebarRight } from '@tabler/icons-react'
 

@@ -1,4 +1,4 @@
-// A small button in a row. A plain element; what it does stands in the tooltip that all rows share.
+// A lightweight icon button for table rows. It uses a native element and the shared tooltip.
 import type { TablerIcon } from '@tabler/icons-react'
 import type { MouseEvent } from 'react'
 import { RowLink } from './RowLink.tsx'
@@ -7,7 +7,7 @@ import classes from './RowButton.module.css'
 export interface RowButtonProps {
   readonly label: string
   readonly icon: TablerIcon
-  /** Why it does nothing now; null: it works. */
+  /** Null enables the button. */
   readonly disabledReason?: string | null
   readonly onClick: (event: MouseEvent<HTMLElement>) => void
 }

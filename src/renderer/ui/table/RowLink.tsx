@@ -1,12 +1,12 @@
-// Links in the cells of a table. A plain element each: the table follows them, so that no row listens to the address.
+// Links in table cells are plain anchors whose clicks the table handles, so that rows do not subscribe to the router.
 import { createContext, useContext, type ComponentProps, type MouseEvent } from 'react'
 import { useHref, useNavigate } from 'react-router'
 
-/** How the address of a page begins in a link. */
+/** The href prefix of in-app links. */
 const Root = createContext('#/')
 
 export interface RowLinkProps extends Omit<ComponentProps<'a'>, 'href'> {
-  /** As `Link` has it. */
+  /** The same format as `Link`'s `to`. */
   readonly to: string
 }
 
@@ -15,7 +15,7 @@ export function RowLink({ to, ...props }: RowLinkProps) {
   return <a {...props} href={root + to.slice(1)} />
 }
 
-/** What a table needs for the links in it: `Links` around it, and `follow` where a click arrives. */
+/** Wrap the rows in `Links`, and use `follow` as the table's click handler. */
 export function useRowLinks() {
   const root = useHref('/')
   const navigate = useNavigate()

@@ -1,4 +1,4 @@
-// What can be done with one row, as a menu at its end. Rows have a plain button each; the menu is one for the whole table.
+// Row action menus. Each row has only a plain button, and the whole table shares one menu.
 import { Menu } from '@mantine/core'
 import { useWindowEvent } from '@mantine/hooks'
 import { IconDots } from '@tabler/icons-react'
@@ -8,9 +8,9 @@ import { RowButton } from './RowButton.tsx'
 import classes from './DataTable.module.css'
 
 export interface RowMenu<Row> {
-  /** As in `Actions on node1`. */
+  /** For example, `Actions on node1`. */
   readonly label: (row: Row) => string
-  /** The items of the menu; drawn only while it is open. */
+  /** Rendered only while the menu is open. */
   readonly items: (row: Row) => ReactNode
 }
 
@@ -19,7 +19,7 @@ interface Opened<Row> {
   readonly button: HTMLElement
 }
 
-/** The columns with one more for the menu's buttons, and the menu while it is open. */
+/** Returns the columns with an added button column, and the open menu. */
 export function useRowMenu<Row>(
   columns: readonly Column<Row>[],
   menu: RowMenu<Row> | undefined,
@@ -60,7 +60,7 @@ export function useRowMenu<Row>(
 
 interface OpenMenuProps {
   readonly label: string
-  /** Of the row; the menu stands there. */
+  /** The row's button, which anchors the menu. */
   readonly button: HTMLElement
   readonly onClose: () => void
   readonly children: ReactNode
@@ -72,7 +72,7 @@ function OpenMenu({ label, button, onClose, children }: OpenMenuProps) {
     onClose()
     button.focus({ preventScroll: true })
   }
-  // The button scrolls away below it.
+  // Close the menu if its button scrolls away.
   useWindowEvent(
     'scroll',
     ({ target }) => {

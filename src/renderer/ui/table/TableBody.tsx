@@ -1,4 +1,4 @@
-// The rows of a table: only those in sight are drawn. Scrolling draws this again and nothing else.
+// The virtualized table body. Scrolling re-renders only this component.
 import { useVirtualizer, type Range } from '@tanstack/react-virtual'
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, type RefObject } from 'react'
 import type { Column, RowReason } from './column.ts'
@@ -8,27 +8,27 @@ import { useRush } from './useRush.ts'
 import classes from './DataTable.module.css'
 
 export interface TableBodyProps<Row> {
-  /** The order to show. */
+  /** In display order. */
   readonly ids: readonly string[]
   readonly byId: ReadonlyMap<string, Row>
   readonly rowName: (row: Row) => string
-  /** The columns that are shown. */
+  /** Only the visible columns. */
   readonly columns: readonly Column<Row>[]
-  /** Id of the one that the rows are sorted by. */
+  /** The ID of the sort column. */
   readonly sortedBy: string
   readonly reason: ((row: Row) => RowReason | null) | undefined
   readonly reasonColumn: string
   readonly quiet: ((row: Row) => boolean) | undefined
   /** Each row has two lines. */
   readonly isTall: boolean
-  /** null: rows cannot be ticked. */
+  /** Null disables selection. */
   readonly selected: ReadonlySet<string> | null
   readonly scroller: RefObject<HTMLDivElement | null>
-  /** Of the table, in pixels. */
+  /** The table's height in pixels. */
   readonly height: number
-  /** Filter, sort and facets: when they change, the rows begin at the top again. */
+  /** Identifies the filter, sort and facets. A change scrolls back to the top. */
   readonly question: string
-  /** Filled with what moves the focus into the rows. */
+  /** Receives a function that moves the focus into the rows. */
   readonly enter: RefObject<() => void>
   readonly onToggle: (id: string, extend: boolean) => void
   readonly onToggleAll: () => void
@@ -47,7 +47,7 @@ const lineHeight = 28
 const tallHeight = 52
 const reasonHeight = 24
 const headHeight = 30
-/** Rows beyond each end of what is in sight. */
+/** Extra rows to render above and below the viewport. */
 const overscan = 4
 
 export function TableBody<Row>(props: TableBodyProps<Row>) {
@@ -69,9 +69,9 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     count: ids.length,
     getScrollElement: () => scroller.current,
     estimateSize: (index) => rowHeight + (withReason.has(ids[index] ?? '') ? reasonHeight : 0),
-    // With another function, the places of all rows are worked out again.
+    // A new function makes the virtualizer recalculate all row positions.
     getItemKey: useCallback((index: number) => ids[index] ?? index, [ids]),
-    // Always as many, so that one row comes and one goes in the same frame, and the next frames have nothing to do.
+    // A constant row count adds and removes rows in the same frame, which leaves the following frames idle.
     rangeExtractor: useCallback(
       ({ startIndex, endIndex, count }: Range) => {
         const beyond = rush === null ? overscan : 2 * overscan
@@ -86,16 +86,16 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     ),
     initialRect: { width: 1200, height: 800 },
     scrollPaddingEnd: headHeight,
-    // New rows are made between two frames, while they are still out of sight.
+    // New rows are still off screen, so they can render between frames.
     useFlushSync: false,
   })
-  // Heights that are known without measuring are computed again when a reason comes or goes.
+  // Recalculate the estimated heights when a reason line appears or disappears.
   const heights = [...withReason].join(' ')
   useLayoutEffect(() => {
     if (!wraps) virtualizer.measure()
   }, [virtualizer, heights, wraps])
 
-  // What `scrollTop` says would have the page laid out for it.
+  // Reading `scrollTop` would force a layout.
   useLayoutEffect(() => {
     if (virtualizer.scrollOffset !== 0) scroller.current?.scrollTo({ top: 0 })
   }, [virtualizer, scroller, props.question])
@@ -128,7 +128,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 
   const spare = (overscan + 1) * rowHeight
-  // What was drawn before a rush stays as it is, and rows that wrap would change their height.
+  // Keep full content for rows rendered before the fast scroll, and for wrapping rows, whose height would change.
   const isWhole = ({ start }: { readonly start: number }): boolean =>
     rush === null || wraps || (start > rush - spare && start < rush + height + spare)
   const items = virtualizer.getVirtualItems()
@@ -172,12 +172,12 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 }
 
-/** What one looks for while rows rush by: what they are called, how they are, and what they are sorted by. */
+/** While scrolling fast, only the name, status and sort columns are rendered. */
 function briefColumns<Row>(columns: readonly Column<Row>[], sortedBy: string): readonly Column<Row>[] {
   const isKept = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
     index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)
   const last = columns.findLastIndex(isKept)
-  // The last cell of a row has more room at its right: figures in it would move.
+  // The last cell has extra right padding, which would shift a right-aligned value. Keep an empty cell after it.
   return columns
     .slice(0, last + (columns[last]?.align === 'right' ? 2 : 1))
     .map((column, index) => (isKept(column, index) ? column : { ...column, cell: () => null }))

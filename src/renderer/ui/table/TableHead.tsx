@@ -1,4 +1,4 @@
-// The head of a table: tick for all, labels that sort.
+// The sticky table header, with sort buttons and a select-all checkbox.
 import { Checkbox } from '@mantine/core'
 import { IconArrowDown, IconArrowUp } from '@tabler/icons-react'
 import type { Column, TableSort } from './column.ts'
@@ -9,12 +9,11 @@ export interface TableHeadProps<Row> {
   readonly sort: TableSort
   readonly onSort: (sort: TableSort) => void
   readonly selectable: boolean
-  /** How many of the shown rows are ticked. */
+  /** Applies to the rows that pass the filter. */
   readonly selection: 'none' | 'some' | 'all'
   readonly onSelectAll: () => void
 }
 
-/** Stays in sight while the rows scroll. */
 export function TableHead<Row>({
   columns,
   sort,

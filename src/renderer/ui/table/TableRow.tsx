@@ -1,5 +1,5 @@
-// One row: tick, cells, and under them the reason where it is not well. Plain elements, because rows come and go while the table
-// scrolls.
+// A table row with its checkbox, cells and optional reason line. It uses native elements because rows mount and unmount
+// constantly while scrolling.
 import { shallowEqual } from '@mantine/hooks'
 import { memo, useLayoutEffect, useRef, type MouseEvent, type ReactNode } from 'react'
 import type { Column, RowReason } from './column.ts'
@@ -11,29 +11,28 @@ export interface TableRowProps<Row> {
   readonly name: string
   /** The page that a Ctrl-click opens in a new window. */
   readonly href: string | undefined
-  /** Counted from 1, the head included. */
+  /** One-based, including the header row. */
   readonly rowIndex: number
   readonly index: number
   readonly columns: readonly Column<Row>[]
-  /** The second line of a row that is not well. */
   readonly reason: ((row: Row) => RowReason | null) | undefined
-  /** The column under which the reason begins. */
+  /** The column under which the reason line starts. */
   readonly reasonColumn: string
   readonly quiet: boolean
   readonly selectable: boolean
   readonly selected: boolean
   readonly active: boolean
-  /** Its details are shown. */
+  /** Whether the pane shows this row. */
   readonly inPane: boolean
   readonly measure: ((element: HTMLTableRowElement | null) => void) | undefined
   readonly onToggle: (id: string, extend: boolean) => void
   readonly onActive: (id: string) => void
   readonly onOpen: (id: string) => void
-  /** False: a click only marks the row, two open it. */
+  /** If false, a click only focuses the row and a double click opens it. */
   readonly opensOnClick: boolean
 }
 
-/** Draws again only when something of it changed, so that a thousand rows stay smooth under live updates. */
+/** Memoized so that large tables stay smooth during live updates. */
 export const TableRow = keepGeneric(PlainTableRow)
 
 function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
@@ -41,7 +40,7 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
   const element = useRef<HTMLTableRowElement>(null)
   const reason = props.reason?.(props.row) ?? null
   const onOpen = (event: MouseEvent) => {
-    // Two clicks mark the word under them; after one, marked text is what the user wanted.
+    // A click that ends a text selection must not open the row. A double click always selects a word, so it is exempt.
     const isMarking = event.type === 'click' && getSelection()?.isCollapsed === false
     if (isOnRowItself(event) && !isMarking) props.onOpen(id)
   }
@@ -49,7 +48,7 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
     measure?.(element.current)
     return () => measure?.(null)
   }, [measure])
-  // Links and ticks of other rows are not in the tab order: Tab walks through the active row, then out of the table.
+  // Only the active row's controls are in the tab order, so Tab moves through that row and then leaves the table.
   useLayoutEffect(() => {
     const tabIndex = active ? 0 : -1
     for (const control of element.current?.querySelectorAll<HTMLElement>('a, button, input') ?? [])
@@ -103,26 +102,26 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
   )
 }
 
-/** Not on a control or a tick, and not in a menu or dialog that belongs to the row. */
+/** Excludes clicks on controls, the checkbox cell, and menus or dialogs that the row renders in a portal. */
 const isOnRowItself = ({ target, currentTarget, ctrlKey, metaKey, shiftKey }: MouseEvent): boolean =>
   target instanceof Element &&
   currentTarget.contains(target) &&
   target.closest(`a, button, input, .${classes.tick}`) === null &&
   !(ctrlKey || metaKey || shiftKey)
 
-// The click carries the shift key; React wants an onChange beside `checked`.
+// Only the click event has `shiftKey`, but React requires `onChange` on a controlled checkbox.
 const ignore = (): void => {}
 
 interface HasRow {
   readonly row: unknown
 }
 
-/** Pages put some rows together anew for each picture of the cluster: what counts is what is in them. */
+/** Some pages rebuild their row objects for every cluster snapshot, so rows are compared shallowly. */
 function isSame({ row: oldRow, ...before }: HasRow, { row, ...after }: HasRow): boolean {
   return shallowEqual(before, after) && shallowEqual(oldRow, row)
 }
 
-/** `memo` forgets that a component is generic; this signature keeps it. */
+/** `memo` loses a component's type parameters. This signature preserves them. */
 function keepGeneric<Props extends HasRow>(
   component: (props: Props) => ReactNode,
 ): (props: Props) => ReactNode {

@@ -1,4 +1,4 @@
-// What the lists of a page are limited to, as in `of your stacks`: it stands behind their titles. null: they hold all.
+// A suffix for table titles, such as `of your stacks`, if the user sees only part of the data. Otherwise null.
 import { createContext } from 'react'
 
 export const TableScope = createContext<string | null>(null)

@@ -1,4 +1,4 @@
-// The row above a table: title, filter, facets, and at the right the choice of columns and Create.
+// The toolbar above a table: title, filter, facets, column picker and create button.
 import { Kbd, TextInput } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useContext, useEffect, useRef, type ReactNode, type RefObject } from 'react'
@@ -10,26 +10,26 @@ import classes from './DataTable.module.css'
 export interface TableToolbarProps<Row> {
   readonly title: ReactNode
   readonly tabs?: ReactNode
-  /** What the filter finds; `Filter` where left out. */
+  /** Defaults to `Filter`. */
   readonly placeholder?: string
   readonly filter: string
   readonly onFilter: (filter: string) => void
-  /** ArrowDown in the filter. */
+  /** Called when ArrowDown is pressed in the filter. */
   readonly onEnterTable: () => void
   readonly facets: readonly Facet<Row>[]
   readonly optionsOf: (facet: Facet<Row>) => readonly FacetOption[]
   readonly totalOf: (facet: Facet<Row>) => number
   readonly selected: Readonly<Record<string, readonly string[]>>
   readonly onFacet: (id: string, values: readonly string[]) => void
-  /** True where little room is left: what is not set moves into one menu. */
+  /** Moves unused facets into an overflow menu. */
   readonly narrow: boolean
   readonly end: ReactNode
 }
 
-/** The values of a joined facet that a narrow toolbar has room for. */
+/** The number of buttons that a joined facet shows in a narrow toolbar. */
 const usualRoom = 3
 
-/** `/` focuses the filter from anywhere on the page; Esc in it clears it, then leaves it. */
+/** `/` focuses the filter from anywhere on the page. Esc clears it, and a second Esc blurs it. */
 export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
   const input = useRef<HTMLInputElement>(null)
   useSlash(input)
@@ -39,7 +39,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
     selected: props.selected[facet.id] ?? [],
     onChange: (values: readonly string[]) => props.onFacet(facet.id, values),
   })
-  // What is chosen always stays in sight.
+  // Selected values are always visible.
   const hasRoom = (facet: Facet<Row>, option: FacetOption, index: number): boolean =>
     !props.narrow ||
     index < (facet.narrowRoom ?? usualRoom) ||

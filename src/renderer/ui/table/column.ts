@@ -1,8 +1,8 @@
-// What a page tells the table: its columns and facets, as data.
+// Column and facet definitions for DataTable.
 import type { ReactNode } from 'react'
 import type { Status } from '../status.ts'
 
-/** Values outside the rows that a column sorts by. */
+/** An external store that a column sorts by. */
 export interface SortSource {
   readonly get: () => unknown
   readonly subscribe: (listener: () => void) => () => void
@@ -10,62 +10,60 @@ export interface SortSource {
 
 export interface Column<Row> {
   readonly id: string
-  /** The head's text. */
   readonly label: string
-  /** Only screen readers hear the label: what stands below speaks for itself. */
+  /** Exposes the label only to screen readers. */
   readonly unlabelled?: boolean
   readonly cell: (row: Row) => ReactNode
-  /** What sorting compares; null sorts last. Left out: the column does not sort. */
+  /** Null sorts last. If omitted, the column is not sortable. */
   readonly sortBy?: (row: Row) => string | number | null
-  /** The first click sorts from the highest to the lowest. */
+  /** The first click sorts in descending order. */
   readonly highestFirst?: boolean
-  /** Where `sortBy` looks besides the row: rows are sorted again when that is renewed. */
+  /** External data that `sortBy` reads. Rows are re-sorted when it changes. */
   readonly sortSource?: SortSource
-  /** What the text filter searches besides the row's name. */
+  /** Text for the filter to search, in addition to the row's name. */
   readonly text?: (row: Row) => string
-  /** Pixels; the least where `characters` or `grow`. */
+  /** In pixels. With `characters` or `grow`, this is the minimum. */
   readonly width: number
-  /** How long the text of its cell is, where that varies: with room to spare, the column is as wide as the longest. */
+  /** The length of a cell's text. If space allows, the column widens to fit the longest. */
   readonly characters?: (row: Row) => number
-  /** Its text has no usual length: it takes what width is left. */
+  /** Takes the remaining width. Use it for text of unbounded length. */
   readonly grow?: boolean
   readonly align?: 'left' | 'right'
-  /** Takes the place of the above while all columns fit with it; dropped before any column is. */
+  /** A wider variant, used only if all columns still fit. */
   readonly wide?: Pick<Column<Row>, 'label' | 'width' | 'cell'>
-  /** 0 (default) always stays; the highest number drops first where the table is narrow. */
+  /** In a narrow table, the column with the highest number is dropped first. 0, the default, is never dropped. */
   readonly priority?: number
-  /** False: the choice of columns does not offer to hide it. */
+  /** False omits the column from the column picker. */
   readonly hideable?: boolean
-  /** True: hidden until the user chooses it. */
+  /** Hidden until the user enables it. */
   readonly hidden?: boolean
-  /** Lets the text wrap instead of cutting it off. */
+  /** Wraps the text instead of truncating it. */
   readonly wrap?: boolean
 }
 
 export interface Facet<Row> {
   readonly id: string
   readonly label: string
-  /** `joined`: a group of buttons (the state of rows). `menu`: a dashed menu until it is set. */
+  /** `joined` is a button group, typically for the status. `menu` is a dropdown. */
   readonly kind: 'joined' | 'menu'
   /** The value or values of a row. */
   readonly of: (row: Row) => string | readonly string[]
-  /** The text filter finds them, too. */
+  /** Whether the text filter also searches these values. */
   readonly isSearched?: boolean
-  /** How a value is shown; the value itself where left out. */
+  /** Defaults to the raw value. */
   readonly render?: (value: string) => ReactNode
-  /** The order of values; alphabetical where left out. Values not named come after. */
+  /** Unlisted values follow in alphabetical order. */
   readonly order?: readonly string[]
-  /** So many values of a joined facet stay in a narrow toolbar, where they are long; 3 where left out. */
+  /** The number of buttons that a joined facet shows in a narrow toolbar. Default: 3. */
   readonly narrowRoom?: number
 }
 
-/** The second line of a row that is not well. */
+/** A second line that explains an unhealthy row. */
 export interface RowReason {
   readonly status: Status
   readonly text: ReactNode
 }
 
-/** Sorting: the column and its direction. */
 export interface TableSort {
   readonly column: string
   readonly descending: boolean

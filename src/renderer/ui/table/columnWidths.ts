@@ -1,40 +1,40 @@
-// How wide each column is: as its texts need, as far as there is room.
+// Sizes columns to their content, within the available width.
 import type { Column } from './column.ts'
 import { fittingColumns, widestColumns } from './fittingColumns.ts'
 
 type Sized<Row> = Pick<Column<Row>, 'width' | 'grow' | 'characters'>
 
-/** Of the program's type, a little more than the usual letter takes. */
+/** Slightly more than the average character width of the UI font. */
 const characterWidth = 7.2
 const padding = 18
-/** One very long name does not take the room of all others. */
-const widest = 480
-/** What the first and the last column have outside, more than between columns. */
+/** Keeps one very long value from crowding out the other columns. */
+const MAX_WIDTH_PX = 480
+/** Extra padding on the outer side of the first and last column. */
 export const outer = 8
-/** So much a name has before other columns. */
+/** A name column grows to this width even if other columns must be dropped. */
 const mostNamed = 240
-/** What each column gets beyond its wish, before room stays empty. */
+/** The most spare width that a column receives beyond its preferred width. */
 const mostAir = 24
 
-/** For each column the pixels that hold its longest text. */
+/** The width in pixels that fits each column's longest text. */
 export function wantedWidths<Row>(columns: readonly Sized<Row>[], rows: readonly Row[]): readonly number[] {
   return columns.map(({ width, characters }) => {
     if (characters === undefined) return width
     let longest = 0
     for (const row of rows) longest = Math.max(longest, characters(row))
-    return Math.max(width, Math.min(widest, Math.ceil(padding + longest * characterWidth)))
+    return Math.max(width, Math.min(MAX_WIDTH_PX, Math.ceil(padding + longest * characterWidth)))
   })
 }
 
 export interface ColumnWidths {
   readonly widths: readonly number[]
-  /** What no column needs. */
+  /** The unused width. */
   readonly left: number
 }
 
 /**
- * Shares the room out: first what each needs at least, then what its texts want. What is left goes to columns whose text is
- * without end (`grow` without `characters`).
+ * Gives each column its minimum width, then grows it toward its preferred width. The remainder goes to flexible columns
+ * (`grow` without `characters`).
  */
 export function columnWidths<Row>(
   columns: readonly Sized<Row>[],
@@ -61,13 +61,13 @@ export interface TableLayout<Row> {
   /** Ids of the columns that do not fit. */
   readonly dropped: ReadonlySet<string>
   readonly widths: readonly number[]
-  /** At the end of each row. */
+  /** The unused width at the end of each row. */
   readonly left: number
 }
 
 /**
- * @param wanted of `wantedWidths`
- * @param room for all columns; 0 means not measured: all stay
+ * @param preferred from `getPreferredWidths`
+ * @param available the total width. With 0 (not measured yet), all columns are shown.
  */
 export function tableLayout<Row>(
   columns: readonly Column<Row>[],
@@ -75,7 +75,7 @@ export function tableLayout<Row>(
   room: number,
 ): TableLayout<Row> {
   const wishes = new Map(columns.map(({ id }, index) => [id, wanted[index] ?? 0]))
-  // Whole names come before small charts.
+  // Showing full names takes priority over sparklines.
   const named = columns.map((column) =>
     column.hideable === false && column.characters !== undefined
       ? { ...column, width: Math.max(column.width, Math.min(mostNamed, wishes.get(column.id) ?? 0)) }
@@ -92,8 +92,8 @@ export function tableLayout<Row>(
 }
 
 /**
- * The columns of a row for CSS, and one more for what is left: before the menu, if there is one, else at the end.
- * @param tick the width of the column of ticks; null: there is none
+ * Builds `grid-template-columns`, with a filler track before the menu column or at the end.
+ * @param checkboxWidth null if there is no checkbox column
  */
 export function gridTracks(
   { shown, widths, left }: Pick<TableLayout<never>, 'shown' | 'widths' | 'left'>,
@@ -103,7 +103,7 @@ export function gridTracks(
   const widest = widths.indexOf(Math.max(...widths))
   const tracks = widths.map((width, index) => {
     const edges = (index === 0 && tick === null ? outer : 0) + (index === widths.length - 1 ? outer : 0)
-    // It makes room for a scrollbar.
+    // The widest column shrinks to make room for a scrollbar.
     return index === widest ? `minmax(${(shown[index]?.width ?? 0) + edges}px, 1fr)` : `${width + edges}px`
   })
   tracks.splice(hasMenu ? -1 : tracks.length, 0, `${left}px`)

@@ -1,4 +1,4 @@
-// Marked rows are copied as lines with a tab between cells, as a spreadsheet takes them: to the browser, rows are blocks of their own.
+// Copies highlighted rows as tab-separated text for spreadsheets. The browser does not, because rows use grid layout.
 import type { ClipboardEvent } from 'react'
 import classes from './DataTable.module.css'
 

@@ -1,11 +1,11 @@
-// The values a facet offers, in order, with their counts. What is chosen stays offered even where nothing has it now.
+// Builds a facet's sorted options with their counts. Selected values are listed even if no row has them.
 import { byName } from '../../../shared/text/byName.ts'
 import type { FacetOption } from '../FacetGroup.tsx'
 import type { Facet } from './column.ts'
 import type { TableModel } from './useTableModel.ts'
 import type { TableState } from './useTableState.ts'
 
-/** The options of each facet; put together when they are first asked for. */
+/** Options are computed on first use and cached. */
 export function facetOptions<Row>(
   model: Pick<TableModel<Row>, 'countsOf'>,
   selected: TableState['facets'],

@@ -10,15 +10,15 @@ const columns = [
 const fitting = (available: number) => [...fittingColumns(columns, available)]
 
 describe('fittingColumns', () => {
-  it('keeps all where they fit, and before the width is known', () => {
+  it('keeps all columns if they fit or the width is unknown', () => {
     expect(fitting(500)).toHaveLength(4)
     expect(fitting(0)).toHaveLength(4)
   })
-  it('drops the highest number first, and of equal ones the last', () => {
+  it('drops the highest priority number first, from right to left', () => {
     expect(fitting(400)).toEqual(['name', 'ports', 'stack'])
     expect(fitting(300)).toEqual(['name', 'ports'])
   })
-  it('never drops what has no priority', () => expect(fitting(50)).toEqual(['name']))
+  it('never drops a column without a priority', () => expect(fitting(50)).toEqual(['name']))
 })
 
 describe('widestColumns', () => {
@@ -26,7 +26,7 @@ describe('widestColumns', () => {
   const cpu = { id: 'cpu', label: 'CPU', width: 100, cell, wide: { label: 'CPU, 15 min', width: 160, cell } }
   const name = { id: 'name', label: 'Name', width: 200, cell }
   const labels = (available: number) => widestColumns([name, cpu], available).map((column) => column.label)
-  it('takes the wide form only where everything fits with it', () => {
+  it('uses the wide variants only if all columns fit', () => {
     expect(labels(360)).toEqual(['Name', 'CPU, 15 min'])
     expect(labels(359)).toEqual(['Name', 'CPU'])
   })

@@ -1,7 +1,7 @@
-// Which columns fit a width: the one with the highest priority number drops first, until the rest fits.
+// Drops columns, highest priority number first, until the rest fit the width.
 import type { Column } from './column.ts'
 
-/** The columns in their wide form while all of them fit so. */
+/** Uses the columns' wide variants if all of them fit. */
 export function widestColumns<Row>(
   columns: readonly Column<Row>[],
   available: number,
@@ -13,9 +13,9 @@ export function widestColumns<Row>(
 type Fitting = Pick<Column<never>, 'id' | 'width' | 'priority'>
 
 /**
- * @param columns in the order they stand
- * @param available pixels for them all; 0 means not measured yet: all stay
- * @returns the ids that stay
+ * @param columns in display order
+ * @param available the total width in pixels. With 0 (not measured yet), all columns fit.
+ * @returns the IDs of the columns that fit
  */
 export function fittingColumns(columns: readonly Fitting[], available: number): ReadonlySet<string> {
   const next = droppable(columns)
@@ -30,7 +30,7 @@ export function fittingColumns(columns: readonly Fitting[], available: number): 
 const widthOf = (columns: readonly Fitting[]): number =>
   columns.reduce((sum, column) => sum + column.width, 0)
 
-/** The last of those with the highest priority number; undefined where only lasting ones are left. */
+/** The last column with the highest priority number, or undefined if no column can be dropped. */
 function droppable(columns: readonly Fitting[]): Fitting | undefined {
   const highest = Math.max(0, ...columns.map((column) => column.priority ?? 0))
   return highest === 0 ? undefined : columns.findLast((column) => column.priority === highest)

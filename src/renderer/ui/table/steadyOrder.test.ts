@@ -7,13 +7,12 @@ const order = (
   existing = [...(shown ?? []), ...wanted],
 ) => steadyOrder(shown, wanted, new Set(existing))
 
-describe('steadyOrder', () => {
-  it('is the true order while nobody uses the table', () =>
-    expect(order(null, ['b', 'a'])).toEqual(['b', 'a']))
-  it('holds rows in place and lets new ones join at the end', () => {
+describe('stableOrder', () => {
+  it('uses the sorted order if it is not frozen', () => expect(order(null, ['b', 'a'])).toEqual(['b', 'a']))
+  it('keeps rows in place and appends new rows', () => {
     expect(order(['a', 'b'], ['c', 'b', 'a'])).toEqual(['a', 'b', 'c'])
   })
   it('keeps a row that no longer passes the filter', () =>
     expect(order(['a', 'b'], ['b'])).toEqual(['a', 'b']))
-  it('lets go of a row that is gone', () => expect(order(['a', 'b'], ['b'], ['b'])).toEqual(['b']))
+  it('drops a deleted row', () => expect(order(['a', 'b'], ['b'], ['b'])).toEqual(['b']))
 })

@@ -1,4 +1,4 @@
-// Keeps rows where they are while the user uses the table: live updates change what stands in them, not their order.
+// Freezes the row order while the user interacts with the table, so that live updates do not move rows.
 import { useState } from 'react'
 
 interface Ids {
@@ -6,11 +6,11 @@ interface Ids {
 }
 
 /**
- * The order to show. While in use: rows that were there stay in place (even if they no longer pass the filter), new
- * ones join at the end, removed ones go. Otherwise the true order.
- * @param shown the order on the screen, or null where none was kept
- * @param wanted the true order after filter and sort
- * @param existing every id that still exists
+ * Existing rows keep their position even if they no longer pass the filter. New rows are appended, and deleted rows are
+ * removed.
+ * @param shown the order on screen, or null if it is not frozen
+ * @param sorted the order after filtering and sorting
+ * @param existing all IDs that still exist
  */
 export function steadyOrder(
   shown: readonly string[] | null,
@@ -27,7 +27,7 @@ export function steadyOrder(
 const isSame = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((id, index) => id === b[index])
 
-/** The same over renders. A new `question` (sort, filter, facets) always brings the true order. */
+/** A new `queryKey` (sort, filter or facets) always applies the sorted order. */
 export function useSteadyOrder(
   wanted: readonly string[],
   existing: Ids,
@@ -40,7 +40,7 @@ export function useSteadyOrder(
   const kept = isInUse && last?.question === question ? last.order : null
   const order = steadyOrder(kept, wanted, existing)
   const isSettled = last?.question === question && isSame(last.order, order)
-  // Remembered during the render (React's way to keep something of the last one); it settles with the next.
+  // Setting state during render is React's pattern for remembering a previous value. It settles on the next render.
   if (!isSettled) setLast({ question, order })
   return isSettled ? last.order : order
 }

@@ -1,4 +1,3 @@
-// Which columns a table shows after the user chose some, and after a release that brings new ones.
 import { act, renderHook } from '@testing-library/react'
 import { afterEach, expect, it } from 'vitest'
 import type { Column } from './column.ts'
@@ -16,7 +15,7 @@ const hiddenOf = (columns: readonly Column<string>[]) =>
 
 afterEach(() => localStorage.clear())
 
-it('shows what was chosen, and new columns as the table has them', () => {
+it('restores the user’s choices and uses the defaults for new columns', () => {
   const hidden = hiddenOf([column('name'), column('colour'), column('weight', true)])
   act(() => hidden.current[1]('colour'))
   act(() => hidden.current[1]('weight'))
@@ -30,7 +29,7 @@ it('shows what was chosen, and new columns as the table has them', () => {
   expect([...hiddenOf(later).current[0]]).toEqual(['colour', 'price'])
 })
 
-it('opens what earlier releases kept', () => {
+it('migrates the format of earlier releases', () => {
   localStorage.setItem('swarmdeck.columns.fruits', '["colour"]')
   const now = [column('name'), column('colour'), column('weight', true)]
   expect([...hiddenOf(now).current[0]]).toEqual(['colour'])

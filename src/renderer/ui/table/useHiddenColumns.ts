@@ -1,12 +1,12 @@
-// Which columns the user shows and hides, remembered for each table on this machine. One that nobody chose is as the table has it.
+// Saves each table's column visibility in local storage. Columns that the user has not toggled use their default.
 import { useCallback, useMemo, useState } from 'react'
 import { z } from 'zod'
 import type { Column } from './column.ts'
 
-/** Whether a column is hidden, by its id, where the user chose that. */
+/** Maps a column ID to true if hidden. */
 type Chosen = Readonly<Record<string, boolean>>
 
-/** The hidden ids and a toggle. Where storage is refused, the choice holds until the page is left. */
+/** Returns the hidden IDs and a toggle function. Without storage, the choice lasts until the table unmounts. */
 export function useHiddenColumns<Row>(
   table: string,
   columns: readonly Column<Row>[],
@@ -28,7 +28,7 @@ export function useHiddenColumns<Row>(
   return [hidden, toggle]
 }
 
-/** Earlier releases kept the hidden ids alone: all others were shown. */
+/** Earlier releases stored only an array of the hidden IDs. */
 const kept = z.union([z.record(z.string(), z.boolean()), z.array(z.string())])
 
 function read(key: string, columns: ReadonlyArray<{ readonly id: string }>): Chosen {

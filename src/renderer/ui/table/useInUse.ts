@@ -1,4 +1,4 @@
-// Whether the user is using an element: the pointer is over it, or the focus within.
+// Tracks whether an element is hovered or contains the focus.
 import { useState, type FocusEvent } from 'react'
 
 export interface InUse {

@@ -1,27 +1,27 @@
-// The keyboard in a table: one row is the active one; arrows move it, x or space ticks it, enter opens it. Where the table has a
-// pane, space opens that for the active row.
+// Keyboard navigation for tables. Arrow keys move the active row, x or Space selects it, and Enter opens it. If the table has
+// a pane, Space opens the pane instead.
 import { useCallback, useLayoutEffect, useRef, useState, type KeyboardEvent, type RefObject } from 'react'
 
 export interface RowKeysInput {
   readonly ids: readonly string[]
   readonly body: RefObject<HTMLTableSectionElement | null>
   readonly scrollTo: (index: number) => void
-  /** Rows that a page of the screen holds, for PageUp and PageDown. */
+  /** The number of rows that PageUp and PageDown move. */
   readonly pageSize: number
   readonly selectable: boolean
   readonly onToggle: (id: string, extend: boolean) => void
   readonly onSelectAll: () => void
   readonly onOpen: (id: string) => void
-  /** null: the table has no pane. */
+  /** Null if the table has no pane. */
   readonly onPane: ((id: string) => void) | null
-  /** A letter that has no meaning in tables as such. */
+  /** Receives letter keys that the table does not handle itself. */
   readonly onLetter: (key: string, id: string) => void
-  /** Escape: takes back the selection, else the filter. */
+  /** Clears the selection, or the filter if nothing is selected. */
   readonly onEscape: () => void
 }
 
 export interface RowKeys {
-  /** The row that Tab reaches. */
+  /** The only row in the tab order. */
   readonly activeId: string | null
   readonly setActive: (id: string) => void
   /** Moves the focus into the table, as ArrowDown in the filter does. */
@@ -29,14 +29,14 @@ export interface RowKeys {
   readonly onKeyDown: (event: KeyboardEvent) => void
 }
 
-/** A roving focus over rows of which only some are drawn. */
+/** A roving tabindex for virtualized rows. */
 export function useRowKeys(input: RowKeysInput): RowKeys {
   const { ids, body, scrollTo } = input
   const [wantedId, setActive] = useState<string | null>(null)
   const activeId = wantedId !== null && ids.includes(wantedId) ? wantedId : (ids[0] ?? null)
   const focusPending = useRef(false)
 
-  // The row may only be drawn after scrolling, so the focus waits for it over renders.
+  // The row may not exist until after scrolling, so retry the focus on each render.
   useLayoutEffect(() => {
     if (!focusPending.current || activeId === null) return
     const row = findRow(body.current, activeId)

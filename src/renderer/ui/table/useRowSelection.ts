@@ -1,4 +1,4 @@
-// Ticking rows: one, a range with shift, all that are shown.
+// Row selection: single rows, ranges with Shift, and all filtered rows.
 import { useCallback, useLayoutEffect, useRef } from 'react'
 
 export interface RowSelectionInput {
@@ -11,11 +11,11 @@ export interface RowSelection {
   readonly toggle: (id: string, extend: boolean) => void
   readonly toggleAll: () => void
   readonly state: 'none' | 'some' | 'all'
-  /** How many of the ticked rows are shown. */
+  /** The number of selected rows that pass the filter. */
   readonly shown: number
 }
 
-/** `extend` ticks everything between the last tick and this row. */
+/** `extend` selects the range from the last toggled row. */
 export function useRowSelection(input: RowSelectionInput): RowSelection {
   const latest = useRef(input)
   useLayoutEffect(() => {

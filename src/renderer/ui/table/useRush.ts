@@ -1,22 +1,22 @@
-// Notices when a list scrolls faster than this computer draws its rows. A quick computer never does, nor does one jump.
+// Detects when a list scrolls faster than its rows can render. It does not trigger on fast computers or for a single jump.
 import { useEffect, useState, type RefObject } from 'react'
 
-/** Pixels a millisecond: two windows a second, far too fast to read. */
+/** About two screens per second, which is much too fast to read. */
 const rushingFrom = 1.5
-/** Slower than this, figures can be read again. */
+/** Below this speed, values are readable again. */
 const calmBelow = 0.8
-/** Two frames: one was left out. */
+/** A gap this long means that a frame was dropped. */
 const lateMs = 28
-/** So long without a step, the list stands still. */
+/** Scrolling counts as stopped after this long without an event. */
 const restMs = 120
 
 interface Step {
   readonly top: number
-  /** Milliseconds. */
+  /** In milliseconds. */
   readonly at: number
 }
 
-/** @param steps the latest ones of one movement, oldest first */
+/** @param steps the recent samples of one scroll gesture, oldest first */
 export function isRushing(steps: readonly Step[], wasRushing: boolean): boolean {
   const [first, last] = [steps[0], steps.at(-1)]
   if (first === undefined || last === undefined || steps.length < 3) return wasRushing
@@ -25,7 +25,7 @@ export function isRushing(steps: readonly Step[], wasRushing: boolean): boolean 
   return speed >= rushingFrom && steps.some(({ at }, index) => at - (steps[index - 1]?.at ?? at) >= lateMs)
 }
 
-/** How far the list was scrolled when the rush began; null: there is none. */
+/** The scroll offset at which fast scrolling started, or null if the list is not scrolling fast. */
 export function useRush(scroller: RefObject<HTMLElement | null>): number | null {
   const [from, setFrom] = useState<number | null>(null)
   useEffect(() => {
@@ -43,7 +43,7 @@ export function useRush(scroller: RefObject<HTMLElement | null>): number | null 
       }
       const moved = steps
       clearTimeout(rest)
-      // Where a frame takes longer than that, the next step comes only with the next frame.
+      // A slow frame can delay the next scroll event past the timeout, so wait for one more frame.
       rest = setTimeout(() => requestAnimationFrame(() => steps === moved && stand()), restMs)
     }
     const stand = (): void => {
@@ -51,7 +51,7 @@ export function useRush(scroller: RefObject<HTMLElement | null>): number | null 
       rushing = false
       setFrom(null)
     }
-    // Before the new rows are there: after them, `scrollTop` would have the page laid out.
+    // The capture phase runs before new rows render. After that, reading `scrollTop` would force a layout.
     element.addEventListener('scroll', onScroll, true)
     return () => {
       clearTimeout(rest)

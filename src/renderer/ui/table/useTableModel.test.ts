@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { filterRows } from './useTableModel.ts'
 
-it('finds a word in the text or in a facet, and keeps what only the choice of one facet leaves out', () => {
+it('matches a word in the text or a facet, and tracks rows that only one facet excludes', () => {
   const rows = [
     { name: 'web', nodes: ['node1', 'node2'], mode: 'global' },
     { name: 'api', nodes: ['node2'], mode: 'replicated' },

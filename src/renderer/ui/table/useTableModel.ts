@@ -1,4 +1,4 @@
-// Filter, facets and sort of a table's rows. What is shown of ten thousand rows has to be found anew with each key.
+// Filters, facets and sorts a table's rows. It must handle 10,000 rows on every keystroke.
 import { useEffect, useMemo, useSyncExternalStore } from 'react'
 import { sortedBy } from '../sortedBy.ts'
 import type { Column, Facet, SortSource } from './column.ts'
@@ -16,7 +16,7 @@ export interface TableModelInput<Row> {
 export interface TableModel<Row> {
   /** Filtered and sorted. */
   readonly ordered: readonly Row[]
-  /** The values of a facet and how many rows have them, the other facets and the filter applied. */
+  /** The row count for each value of a facet, with the text filter and the other facets applied. */
   readonly countsOf: (facet: Facet<Row>) => ReadonlyMap<string, number>
   /** How many rows there would be without this facet. */
   readonly totalOf: (facet: Facet<Row>) => number
@@ -24,7 +24,6 @@ export interface TableModel<Row> {
 
 const unchanging: SortSource = { get: () => null, subscribe: () => () => {} }
 
-/** The rows to show and the figures of the facets. */
 export function useTableModel<Row extends object>(input: TableModelInput<Row>): TableModel<Row> {
   const { rows, columns, facets, rowName, under, state } = input
   const textOf = useMemo(() => searchedText(columns, rowName), [columns, rowName])
@@ -33,7 +32,7 @@ export function useTableModel<Row extends object>(input: TableModelInput<Row>): 
   const asked = JSON.stringify([state.filter, state.facets])
   const found = useMemo(
     () => filterRows(named, textOf, facets, state),
-    // oxlint-disable-next-line react/exhaustive-deps -- of the state, sorting and ticks change nothing here
+    // oxlint-disable-next-line react/exhaustive-deps -- sorting and selection do not affect filtering
     [named, textOf, facets, asked],
   )
   const sorted = columns.find(({ id }) => id === state.sort.column)
@@ -42,7 +41,7 @@ export function useTableModel<Row extends object>(input: TableModelInput<Row>): 
   const { descending } = state.sort
   const inOrder = useMemo(
     () => (sorted?.sortBy === undefined ? found.rows : sortedBy(found.rows, sorted.sortBy, descending)),
-    // oxlint-disable-next-line react/exhaustive-deps -- `sortBy` looks there
+    // oxlint-disable-next-line react/exhaustive-deps -- `sortBy` reads the external sort source
     [found, sorted, descending, renewal],
   )
   const ordered = useMemo(
@@ -53,10 +52,10 @@ export function useTableModel<Row extends object>(input: TableModelInput<Row>): 
   return useMemo(() => ({ ordered, ...counts }), [ordered, counts])
 }
 
-/** Rows in one go: a few milliseconds. */
+/** One batch takes a few milliseconds. */
 const portion = 500
 
-/** Puts together what the filter searches before the first key, which would wait for all of a long list. */
+/** Precomputes the search text in the background, so that the first keystroke is not slow in a long list. */
 function useSearchedAhead<Row>(
   rows: readonly Row[],
   textOf: (row: Row) => string,
@@ -74,7 +73,7 @@ function useSearchedAhead<Row>(
   }, [rows, textOf, facets])
 }
 
-/** Rows follow the one that they belong under, where that is shown. */
+/** Moves each child row below its parent, if the parent is visible. */
 function nested<Row>(
   rows: readonly Row[],
   rowName: (row: Row) => string,
@@ -87,7 +86,7 @@ function nested<Row>(
 
 interface Found<Row> {
   readonly rows: readonly Row[]
-  /** By facet: the rows that only its choice leaves out. */
+  /** For each facet, the rows that only that facet excludes. */
   readonly withoutFacet: ReadonlyMap<string, readonly Row[]>
 }
 
@@ -124,7 +123,7 @@ const withOneOf =
   (row: Row): boolean =>
     listed(of(row)).some((value) => wanted.includes(value))
 
-/** Many rows share few values: each value is looked at once. */
+/** Many rows share a few values, so matches are cached per value. */
 function holding<Row>({ of }: Facet<Row>, word: string): (row: Row) => boolean {
   const known = new Map<string, boolean>()
   const holds = (value: string): boolean => {
@@ -137,7 +136,7 @@ function holding<Row>({ of }: Facet<Row>, word: string): (row: Row) => boolean {
   return (row) => listed(of(row)).some(holds)
 }
 
-/** What the filter searches in a row, in small letters; put together once for each. */
+/** Returns each row's lowercase search text, cached per row. */
 function searchedText<Row extends object>(
   columns: readonly Column<Row>[],
   rowName: (row: Row) => string,
@@ -153,7 +152,7 @@ function searchedText<Row extends object>(
   }
 }
 
-/** Counted when they are asked for: most facets are menus that nobody has opened. */
+/** Counts lazily, because most facet menus are never opened. */
 function countsIn<Row>({ rows, withoutFacet }: Found<Row>): Pick<TableModel<Row>, 'countsOf' | 'totalOf'> {
   const known = new Map<Facet<Row>, ReadonlyMap<string, number>>()
   const others = ({ id }: Facet<Row>): readonly Row[] => withoutFacet.get(id) ?? []

@@ -1,13 +1,12 @@
-// Which row's details are shown, and where: beside the rows in a wide window, else below them once the user asks for it.
+// Tracks the row in the details pane. The pane is at the side in a wide window, and otherwise opens below on request.
 import { useDebouncedValue, useLocalStorage } from '@mantine/hooks'
 import { useCallback, useState } from 'react'
 
 export interface TablePaneInput {
-  /** The rows that are shown, in their order. */
+  /** The visible rows, in display order. */
   readonly ids: readonly string[]
-  /** False: this table has no details. */
   readonly hasPane: boolean
-  /** Of the table; null until it is known. */
+  /** The table's width, or null until it is measured. */
   readonly width: number | null
   readonly control?: PaneControl | undefined
 }
@@ -18,9 +17,9 @@ export interface PaneControl {
   readonly onChange: (id: string | null) => void
 }
 
-/** From here on half of the window would stay empty. */
+/** At this width, half of the window would otherwise be empty. */
 const wideFrom = 1900
-/** Held arrow keys pass many rows: the one they stop at is shown. */
+/** Avoids rendering the pane for every row while an arrow key is held. */
 const restMs = 120
 
 export function useTablePane({ ids, hasPane, width, control }: TablePaneInput) {
@@ -39,7 +38,6 @@ export function useTablePane({ ids, hasPane, width, control }: TablePaneInput) {
   const isBeside = canBeBeside && (isWanted || controlledId !== null)
   const first = ids[0] ?? null
   const besideId = controlledId ?? (restingId !== null && ids.includes(restingId) ? restingId : first)
-  /** The keyboard or a click is on this row now. */
   const isOpened = belowId !== null
   const mark = useCallback(
     (id: string) => {
@@ -60,7 +58,7 @@ export function useTablePane({ ids, hasPane, width, control }: TablePaneInput) {
   return {
     canBeBeside,
     isBeside,
-    /** null: none is shown. */
+    /** Null if the pane is closed. */
     id: isBeside ? besideId : belowId,
     mark,
     showBelow: setBelow,

@@ -1,5 +1,5 @@
-// What the user asked of a table (filter, sort, facets, selection), kept in the page's address, so that back, forward,
-// reload and a copied link bring it again. Tables inside a page keep it for themselves.
+// A table's filter, sort, facets and selection. A page's main table stores them in the URL, so that history, reloads and
+// links restore them. Embedded tables use local state.
 import { useCallback, useEffect, useMemo, useRef, useState } from 'react'
 import { useSearchParams } from 'react-router'
 import type { TableSort } from './column.ts'
@@ -7,7 +7,7 @@ import type { TableSort } from './column.ts'
 export interface TableState {
   readonly filter: string
   readonly sort: TableSort
-  /** Facet id to chosen values; a facet that is not set is not there. */
+  /** The selected values by facet ID. Unused facets are omitted. */
   readonly facets: Readonly<Record<string, readonly string[]>>
   readonly selected: ReadonlySet<string>
 }
@@ -17,11 +17,11 @@ export interface TableStateSetters {
   readonly setSort: (sort: TableSort) => void
   readonly setFacet: (id: string, values: readonly string[]) => void
   readonly setSelected: (ids: ReadonlySet<string>) => void
-  /** Takes back filter and facets, so that every row shows. */
+  /** Clears the filter and facets. */
   readonly showAll: () => void
 }
 
-/** Reads the state from search parameters: `q`, `sort` (`-` in front: descending), `sel`, and one a facet. */
+/** Reads the search parameters `q`, `sort` (prefixed with `-` for descending), `sel`, and one parameter per facet. */
 export function readTableState(
   params: URLSearchParams,
   facetIds: readonly string[],
@@ -41,7 +41,6 @@ export function readTableState(
   }
 }
 
-/** The state and its setters, in the address or (`inAddress` false) in the component. */
 export function useTableState(
   facetIds: readonly string[],
   defaultSort: TableSort,
@@ -49,7 +48,7 @@ export function useTableState(
 ): readonly [TableState, TableStateSetters] {
   const [addressParams, setAddressParams] = useSearchParams()
   const [params, setParams] = useState(() => (inAddress ? addressParams : new URLSearchParams()))
-  // The router takes a moment to follow, so what was asked last is kept here: quick keys and ticks build on it.
+  // The router updates asynchronously, so rapid changes build on this ref instead.
   const latest = useRef(params)
   const sent = useRef(new Set<string>())
 
@@ -58,9 +57,9 @@ export function useTableState(
     const here = addressParams.toString()
     if (here === latest.current.toString()) sent.current.clear()
     else if (!sent.current.has(here)) {
-      // Somebody else changed it: back, forward, a link.
+      // The URL changed externally, through history navigation or a link.
       latest.current = addressParams
-      // oxlint-disable-next-line react/set-state-in-effect -- the address is the outside that this follows
+      // oxlint-disable-next-line react/set-state-in-effect -- synchronizes with the URL
       setParams(addressParams)
     }
   }, [inAddress, addressParams])
