@@ -1,5 +1,4 @@
-// For tests: a folder that stands for a machine, in which the job's scripts run for real, in the shells of the machines they
-// may meet; only the engine is played.
+// Simulates a node in a temporary folder. The job scripts run in real shells, and only Docker is faked.
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,19 +8,19 @@ import { guardScript, jobScript, type Job } from '../../main/features/cluster/ra
 import { findEngine, lives } from '../../main/features/cluster/raftState/lookScript.ts'
 import { statusOf, statusScript, type JobStatus } from '../../main/features/cluster/raftState/workplace.ts'
 
-/** Those that are here, as `describe.each` takes them: for what shells do differently, as signals and jobs. */
+/** The installed shells, for `describe.each`. They differ in signal handling and job control. */
 export const shells = [['sh'], ['bash', '--posix'], ['busybox', 'sh']]
   .filter(([program = '']) => ['/bin', '/usr/bin'].some((place) => existsSync(join(place, program))))
   .map((words) => ({ shell: words.join(' '), words }))
 
-/** Plays systemctl: an engine that is a file, whose containers end with it, and what it was told. */
+/** A fake systemctl that logs its calls. A marker file represents the running daemon. */
 const systemctl = `#!/bin/sh
 echo "$*" >>"$FAKE/calls"
 if [ "$1" = stop ]; then [ ! -e "$FAKE/stop-fails" ] || exit 1; rm -f "$FAKE/engine" "$FAKE/containers/"*; fi
 if [ "$1" = start ]; then [ ! -e "$FAKE/start-fails" ] || exit 1; : >"$FAKE/engine"; fi
 exit 0
 `
-/** Plays docker: whether the machine leads a swarm; containers, each a file that holds its task, and starting one. */
+/** A fake Docker CLI. Each running container is a file that contains its task ID. */
 const docker = `#!/bin/sh
 [ -e "$FAKE/engine" ] || exit 1
 case $3 in
@@ -34,13 +33,13 @@ case $3 in
     : >"$FAKE/containers/$4" ;;
 esac
 `
-/** Whatever runs the tests, nothing is handed to its systemd. */
+/** Keeps the scripts from using the test host's real systemd. */
 const systemdRun = '#!/bin/sh\nexit 1\n'
-/** In place of the look into /proc. */
+/** Replaces the /proc lookup. */
 const playedEngine =
   'is_engine() { [ -e "$FAKE/engine" ] && [ ! -e "$FAKE/stop-fails" ]; }; find_engine() { echo 1; }'
 
-/** A change that waits until it is told, to be caught in the middle; one that outlives its test ends with the folder. */
+/** Blocks until the `go` file exists, so that a test can interrupt it. It also ends if the folder is deleted. */
 export const slow = (then: string): string =>
   `: >"$FAKE/reached"; while [ -d "$FAKE" ] && [ ! -e "$FAKE/go" ]; do sleep 0.05; done; ${then}`
 
@@ -53,7 +52,7 @@ export const ended = (child: ChildProcess): Promise<void> =>
 type Work = Pick<Job, 'change' | 'undo' | 'after' | 'trial'>
 export type PlayedMachine = ReturnType<typeof playedMachine>
 
-/** A manager with a locked key, whose engine runs. @param shell its program and flags */
+/** Creates a running manager with an encrypted key. The argument is the shell command and its flags. */
 export function playedMachine([program = 'sh', ...flags]: readonly string[] = []) {
   const place = mkdtempSync(join(tmpdir(), 'swarmdeck-job-'))
   const root = join(place, 'a docker root')
@@ -72,13 +71,13 @@ export function playedMachine([program = 'sh', ...flags]: readonly string[] = []
   writeFileSync(join(fake, 'systemd-run'), systemdRun, { mode: 0o755 })
   writeFileSync(join(fake, 'engine'), '')
 
-  /** Starts it as the machine would, and answers its guard. */
+  /** Returns the job's guard process. */
   function start(job: Work): ChildProcess {
     for (const name of ['status', 'changed', 'finished', 'trial', 'kept', 'undone']) {
       rmSync(join(dir, name), { force: true })
     }
     const service = { kind: 'systemd', units: ['docker.service', 'docker.socket'] } as const
-    // Before each command the guard is told apart from the real shell's name: `sh` stands for the one under test.
+    // Fake the daemon lookup, shorten the sleeps and replace `sh` with the shell under test.
     const work = jobScript({ rootDir: root, service, ...job })
       .replace(findEngine, playedEngine)
       .replaceAll(/sleep (?:0\.2|[12])\b/g, 'sleep 0.02')
@@ -101,15 +100,15 @@ export function playedMachine([program = 'sh', ...flags]: readonly string[] = []
     dir,
     at,
     text: (...path: string[]): string => readFileSync(at(...path), 'utf8'),
-    /** What systemctl was told. */
+    /** The arguments of each systemctl call. */
     calls: (): string[] =>
       existsSync(join(fake, 'calls')) ? readFileSync(join(fake, 'calls'), 'utf8').trim().split('\n') : [],
     runs: (): boolean => existsSync(join(fake, 'engine')),
-    /** Lets a container run there. @param task of a service; empty for a plain one */
+    /** Adds a running container. An empty `task` makes it standalone. */
     contain: (name: string, task = ''): void => writeFileSync(join(fake, 'containers', name), task),
-    /** Those that run. */
+    /** The running containers. */
     containers: (): string[] => readdirSync(join(fake, 'containers')).sort(),
-    /** The containers that were told to start, in order. */
+    /** The containers passed to `docker start`, in order. */
     started: (): string[] =>
       existsSync(join(fake, 'started')) ? readFileSync(join(fake, 'started'), 'utf8').trim().split('\n') : [],
     status: (): JobStatus =>
@@ -118,18 +117,18 @@ export function playedMachine([program = 'sh', ...flags]: readonly string[] = []
     run: async (job: Work): Promise<void> => ended(start(job)),
     /** Runs a script as Swarmdeck would, with `$dir` set. */
     shell,
-    /** Its status as Swarmdeck asks for it, which ends what was broken off. */
+    /** Reads the status as Swarmdeck does, which also cleans up an interrupted job. */
     ask: (): JobStatus =>
       statusOf(shell(statusScript.replace('sh "$dir/work"', `${[program, ...flags].join(' ')} "$dir/work"`))),
-    /** Until a slow change is under way. */
+    /** Waits until a `blockingChange` has started. */
     reached: (): Promise<number> =>
       eventually(() => {
-        if (!existsSync(join(fake, 'reached'))) throw new Error('the change has not begun')
+        if (!existsSync(join(fake, 'reached'))) throw new Error('the change has not started')
       }),
     workerId: (): string => readFileSync(at('swarmdeck.lock', 'who'), 'utf8').split(' ')[0] ?? '',
     close: (): void => {
       guard?.kill('SIGKILL')
-      // A job that is still on trial would go on for minutes.
+      // A job in its trial period would otherwise run for minutes.
       shell(`${lives}\nwork=$(cat "$dir/worker" 2>/dev/null); ! lives "$work" || kill -KILL "\${work%% *}"`)
       rmSync(place, { recursive: true, force: true })
     },

@@ -1,6 +1,6 @@
-// For tests: a machine that stops and starts its engine by itself.
+// Fakes the script output of a node that restarts Docker.
 
-/** What a script there prints. @param onStart hears of each restart */
+/** @param onStart called on each restart */
 export function restartAnswer(script: string, onStart: () => void = () => {}): string {
   if (script.startsWith('root=')) return 'service sysv\nmember yes\n'
   if (script.includes('mktemp')) return '/var/lib/docker/swarmdeck-abcdef\n'
@@ -8,7 +8,7 @@ export function restartAnswer(script: string, onStart: () => void = () => {}): s
   return script.includes('echo waiting') ? 'started\n' : ''
 }
 
-/** The same as the shell of a `FakeMachine`. */
+/** Adapts `fakeRestartOutput` for use as the shell of a `FakeMachine`. */
 export const restartingShell =
   (onStart: () => void) =>
   async (script: string): Promise<string> =>

@@ -1,4 +1,4 @@
-// For tests: a shell that runs scripts on this machine as whoever runs the test, with a link that can break.
+// A shell that runs scripts locally as the current user, and can simulate a lost connection.
 import { spawnSync } from 'node:child_process'
 import { AppError } from '../../shared/errors.ts'
 import { fakeHost } from '../docker/fakeHost.ts'
@@ -6,18 +6,18 @@ import type { Shell } from '../../main/core/hosts/host.ts'
 
 export interface BreakingShell {
   readonly shell: (signal: AbortSignal) => Promise<Shell>
-  /** The next so many scripts fail as if the link broke; with `bytes`, a download does after so many bytes. */
+  /** Fails the next `times` scripts with `link.lost`. A download fails after `bytes` bytes. */
   breakNext(times: number, bytes?: number): void
   /** Every script that ran. */
   readonly ran: readonly string[]
 }
 
-/** @param program with its flags, as in `busybox sh` */
+/** @param program the shell and its flags, such as `busybox sh` */
 export function breakingShell(program = 'sh'): BreakingShell {
   let left = 0
   let after = 0
   const ran: string[] = []
-  const lost = (): AppError => new AppError('link.lost', 'The link broke.')
+  const lost = (): AppError => new AppError('link.lost', 'The connection was lost.')
   const breaks = (): boolean => left > 0 && left-- > 0
   const host = fakeHost({
     run: (script, _, { input }) => {

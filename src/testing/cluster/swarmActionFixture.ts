@@ -1,4 +1,4 @@
-// For tests: actions on the swarm, asked of a stand-in engine through the connection prod.
+// Runs and previews swarm actions against a fake Docker daemon, on a connection named prod.
 import { onTestFinished } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { type ActionPreview } from '../../shared/model/operation.ts'
@@ -10,17 +10,17 @@ import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../engine/fake
 
 const { signal } = new AbortController()
 
-/** An engine that is closed with the test. */
+/** The fake is closed when the test ends. */
 export async function made(scene: FakeSwarmOptions = {}): Promise<FakeSwarm> {
   const fake = await fakeSwarm(scene)
   onTestFinished(() => fake.close())
   return fake
 }
 
-/** Where nothing else is given, no key is kept; the connection led to swarm1 before. */
+/** By default, no key is saved and the connection's last swarm is swarm1. */
 export const keysWith = (given: Partial<AllTools['unlockKeys']>): AllTools['unlockKeys'] => ({
   ...toolsWith({}).unlockKeys,
-  forget: () => Promise.reject(new Error('the user did not ask for that')),
+  forget: () => Promise.reject(new Error('unexpected call to forget')),
   lastSwarm: () => 'swarm1',
   ...given,
 })
@@ -28,7 +28,7 @@ const toolsOf = (given: Partial<AllTools>): AllTools =>
   toolsWith({
     connection: { id: 'c1', name: 'prod' },
     unlockKeys: keysWith({}),
-    picture: () => Promise.reject(new Error('there is no picture')),
+    picture: () => Promise.reject(new Error('no cluster state is available')),
     ...given,
   })
 
@@ -41,7 +41,7 @@ export const preview = (
 ): Promise<ActionPreview> =>
   previewAction(action.parse(input), { engine: on.engine, tools: toolsOf(given), signal })
 
-/** Everything that is seen until it ends. */
+/** Runs the steps and collects every status update. */
 export async function follow(
   on: FakeSwarm,
   accepted: Accepted,
@@ -56,5 +56,4 @@ export async function follow(
 
 export const texts = ({ consequences }: Pick<ActionPreview, 'consequences'>): string[] =>
   consequences.map(({ text }) => text)
-/** The changes of the swarm object that were sent. */
 export const updates = (on: FakeSwarm) => on.postsTo('/swarm/update')

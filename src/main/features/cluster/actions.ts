@@ -1,5 +1,5 @@
-// What changes the swarm as such: init, join, leave, unlock, settings, tokens, CA, autolock, backup, restore.
-// The live picture may be missing for all of them: no swarm, locked, no quorum.
+// Actions on the swarm itself. None of them can rely on the live cluster state, because the node may be locked,
+// without quorum or not in a swarm.
 import { rotateUnlockKey, setAutolock } from './autolockAction.ts'
 import { backupPreview } from './backupPreview.ts'
 import { backUp } from './backupSwarm.ts'

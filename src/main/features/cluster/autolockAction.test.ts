@@ -1,4 +1,3 @@
-// Autolock and its key: what is sent, and how long a kept key is kept for managers that are away.
 import { afterEach, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { keysWith, made, preview, run, texts, updates } from '../../../testing/cluster/swarmActionFixture.ts'
@@ -11,7 +10,6 @@ import {
 } from '../../../testing/engine/swarmObjects.ts'
 
 const kept = new Map<string, string>()
-/** Those of before, beside the kept one. */
 let beside: string[] = []
 let persistent = true
 afterEach(() => {
@@ -38,7 +36,7 @@ const tools = {
 const autolocked = () => ({ ...startingSpec(), EncryptionConfig: { AutoLockManagers: true } })
 
 describe('autolock', () => {
-  it('is turned on, its key kept only on request', async () => {
+  it('turns on and saves the key only on request', async () => {
     const on = await made()
     const accepted = await run(on, { kind: 'swarm.autolock', on: true }, tools)
     expect(on.spec).toEqual(autolocked())
@@ -50,28 +48,29 @@ describe('autolock', () => {
     persistent = false
     const again = await run(on, { kind: 'swarm.autolock', on: true, keepKey: true }, tools)
     expect(kept.get('swarm1')).toBe(unlockKey)
-    expect(again).toMatchObject({ warnings: ['The unlock key is kept until Swarmdeck closes'], undo: null })
+    expect(again).toMatchObject({ warnings: ['The unlock key is saved until Swarmdeck closes'], undo: null })
   })
 
-  it('is on even where its key cannot be kept', async () => {
+  it('turns on even if the key cannot be saved', async () => {
     const on = await made({
       intercept: ({ path }) =>
         path === '/swarm/unlockkey' ? { status: 500, body: { message: 'no' } } : undefined,
     })
     const accepted = await run(on, { kind: 'swarm.autolock', on: true, keepKey: true }, tools)
-    expect(accepted.warnings[0]).toMatch(/^The unlock key could not be kept\./)
+    expect(accepted.warnings[0]).toMatch(/^The unlock key could not be saved\./)
   })
 
-  it('is turned off, and its key forgotten', async () => {
+  it('turns off and deletes the saved key', async () => {
     const on = await made({ spec: autolocked(), unlockKey })
     kept.set('swarm1', unlockKey)
     expect((await preview(on, { kind: 'swarm.autolock', on: false }, tools)).consequences).toContainEqual({
       tone: 'hold',
-      text: 'Swarmdeck forgets the unlock key.',
-      detail: 'Every manager answers, so none needs it any more. Backups that only it opens keep it.',
+      text: 'Swarmdeck deletes the saved unlock key.',
+      detail:
+        'All managers are reachable, so none still needs it. Backups that require this key keep their copy.',
     })
     const accepted = await run(on, { kind: 'swarm.autolock', on: false }, tools)
-    // Undone, it would be on with a new key that nobody has seen.
+    // An undo would turn autolock on with a new key that nobody has seen.
     expect(accepted.undo).toBeNull()
     expect(kept.size).toBe(0)
     expect(texts(await preview(on, { kind: 'swarm.autolock', on: false }, tools))).toEqual([
@@ -79,33 +78,33 @@ describe('autolock', () => {
     ])
   })
 
-  it('is turned off, and its key kept as long as a manager is away that needs it', async () => {
+  it('keeps the key after turning off if an unreachable manager needs it', async () => {
     const on = await made({
       spec: autolocked(),
       unlockKey,
       nodes: [managerNode('node1'), managerNode('node2', false), workerNode('node3')],
     })
     const off: ActionInput = { kind: 'swarm.autolock', on: false }
-    const needed = 'node2 is away and still needs the key so far.'
+    const needed = 'node2 is unreachable and still needs the old key.'
     expect((await preview(on, off, tools)).consequences).toContainEqual({
       tone: 'warn',
       text: needed,
-      detail: expect.stringContaining('put it in a safe place before'),
+      detail: expect.stringContaining('store it somewhere safe first'),
     })
     kept.set('swarm1', unlockKey)
     expect((await preview(on, off, tools)).consequences).toContainEqual({
       tone: 'warn',
       text: needed,
-      detail: 'Swarmdeck goes on keeping it.',
+      detail: 'The key remains saved in Swarmdeck.',
     })
     const accepted = await run(on, off, tools)
     expect(kept.get('swarm1')).toBe(unlockKey)
     expect(accepted.warnings).toEqual([
-      'The unlock key is still kept: node2 is away and still needs the key so far',
+      'The unlock key remains saved: node2 is unreachable and still needs the old key',
     ])
-    // On again there is a new key: the old one must not pass for it.
+    // Turning autolock back on generates a new key, which must replace the old one.
     expect(texts(await preview(on, { kind: 'swarm.autolock', on: true }, tools))).toContain(
-      'The new key takes the place of the one that Swarmdeck still keeps.',
+      'The new key replaces the one saved in Swarmdeck.',
     )
     on.unlockKey = nextUnlockKey
     await run(on, { kind: 'swarm.autolock', on: true }, tools)
@@ -113,7 +112,7 @@ describe('autolock', () => {
     expect(beside).toEqual([unlockKey])
   })
 
-  it('is turned off, and its key kept where the managers cannot be listed', async () => {
+  it('keeps the key after turning off if the managers cannot be listed', async () => {
     const on = await made({
       spec: autolocked(),
       unlockKey,
@@ -121,11 +120,11 @@ describe('autolock', () => {
     })
     kept.set('swarm1', unlockKey)
     const accepted = await run(on, { kind: 'swarm.autolock', on: false }, tools)
-    expect(accepted.warnings[0]).toMatch(/^The unlock key is still kept/)
+    expect(accepted.warnings[0]).toMatch(/^The unlock key remains saved/)
     expect(kept.get('swarm1')).toBe(unlockKey)
   })
 
-  it('rotates its key, and a kept one with it', async () => {
+  it('rotates the key and updates the saved one', async () => {
     const on = await made({ spec: autolocked(), unlockKey })
     await run(on, { kind: 'swarm.rotateUnlockKey' }, tools)
     expect(updates(on)[0]?.query.toString()).toBe('version=10&rotateManagerUnlockKey=true')
@@ -137,7 +136,7 @@ describe('autolock', () => {
     expect(beside).toEqual([])
   })
 
-  it('rotates its key, and keeps the one before until every manager has answered', async () => {
+  it('keeps the old key after a rotation until all managers are reachable', async () => {
     const on = await made({
       spec: autolocked(),
       unlockKey,
@@ -147,11 +146,11 @@ describe('autolock', () => {
     const rotation: ActionInput = { kind: 'swarm.rotateUnlockKey' }
     expect((await preview(on, rotation, tools)).consequences).toContainEqual({
       tone: 'warn',
-      text: 'node2 is away and still needs the key so far.',
-      detail: 'Swarmdeck goes on keeping it, and tries it too when it unlocks a manager.',
+      text: 'node2 is unreachable and still needs the old key.',
+      detail: 'Swarmdeck keeps the old key and also tries it when unlocking a manager.',
     })
     expect((await run(on, rotation, tools)).warnings).toEqual([
-      'The unlock key is kept, and the one before: node2 is away and still needs the key so far',
+      'The unlock key is saved, along with the previous one: node2 is unreachable and still needs the old key',
     ])
     expect([kept.get('swarm1'), beside]).toEqual([nextUnlockKey, [unlockKey]])
     on.nodes.set('node2', managerNode('node2'))
@@ -159,19 +158,19 @@ describe('autolock', () => {
     expect(beside).toEqual([])
   })
 
-  it('warns that managers that are away still need the key before', async () => {
+  it('warns that unreachable managers still need the old key', async () => {
     const on = await made({
       spec: autolocked(),
       nodes: [managerNode('node1'), managerNode('node2', false), workerNode('node3')],
     })
     expect(texts(await preview(on, { kind: 'swarm.rotateUnlockKey' }, tools))).toContain(
-      'node2 is away and still needs the key so far.',
+      'node2 is unreachable and still needs the old key.',
     )
   })
 
-  it('has no key to rotate where it is off', async () => {
+  it('rejects a key rotation if autolock is off', async () => {
     const on = await made()
-    const off = { code: 'engine.conflict', message: 'Autolock is off: there is no unlock key.' }
+    const off = { code: 'engine.conflict', message: 'There is no unlock key because autolock is off.' }
     await expect(run(on, { kind: 'swarm.rotateUnlockKey' }, tools)).rejects.toMatchObject(off)
     await expect(preview(on, { kind: 'swarm.rotateUnlockKey' }, tools)).rejects.toMatchObject(off)
     expect(updates(on)).toEqual([])

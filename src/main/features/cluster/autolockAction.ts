@@ -1,4 +1,5 @@
-// Autolock on and off, and the key that goes with it. No operation ever holds the key: whoever may see it asks for it.
+// Turns autolock on or off and rotates the unlock key. Operations never contain the key, which is requested
+// separately by users who may see it.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -15,7 +16,6 @@ export type AutolockAction = ActionOf<'swarm.autolock'>
 export type RotateUnlockKeyAction = ActionOf<'swarm.rotateUnlockKey'>
 type Tools = Pick<ClusterTools, 'connection' | 'unlockKeys'>
 
-/** POST /swarm/update, Spec.EncryptionConfig.AutoLockManagers; GET /swarm/unlockkey to keep the key, GET /nodes to forget it. */
 export async function setAutolock(
   engine: Engine,
   action: AutolockAction,
@@ -29,7 +29,7 @@ export async function setAutolock(
     signal,
   )
   const was = isAutolocked(before)
-  // One that is kept from before opens nothing new: the new key comes first from now on, as when it is rotated.
+  // Turning autolock on generates a new key. As with a rotation, it replaces a previously saved key.
   const replaces = !was && unlockKeys.kept(before.ID) !== null
   const told = action.on
     ? action.keepKey || replaces
@@ -41,19 +41,18 @@ export async function setAutolock(
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: {
       kind: 'nothing',
-      detail: was === action.on ? `Autolock was ${state} already` : `Autolock is ${state}`,
+      detail: was === action.on ? `Autolock was already ${state}` : `Autolock is ${state}`,
     },
     warnings: told === null ? [] : [told],
-    // Turning it on again makes a new key, which has to be shown or kept: an undo does neither.
+    // Turning autolock off cannot be undone, because that would generate a new key without showing or saving it.
     undo: action.on && !was ? { kind: 'swarm.autolock', on: false, keepKey: false } : null,
     action,
   }
 }
 
 /**
- * POST /swarm/update?rotateManagerUnlockKey=true; a kept key is replaced by the new one, and stays beside it while a manager
- * needs it (GET /nodes).
- * Errors: `engine.conflict` where autolock is off.
+ * If a key is saved, the new key replaces it. The old key is retained while an unreachable manager needs it.
+ * Throws `engine.conflict` if autolock is off.
  */
 export async function rotateUnlockKey(
   engine: Engine,
@@ -75,26 +74,25 @@ export async function rotateUnlockKey(
 }
 
 export const autolockOff = (): AppError =>
-  new AppError('engine.conflict', 'Autolock is off: there is no unlock key.', {
+  new AppError('engine.conflict', 'There is no unlock key because autolock is off.', {
     hint: 'Turn autolock on first.',
   })
 
-/** The names of the managers that do not answer: whatever is changed meanwhile, they come back with the key so far. */
+/** These managers miss any key change, so they still need the old key when they return. */
 export const awayManagers = (nodes: readonly SwarmNode[]): string[] =>
   nodes.filter((node) => node.manager !== null && !answers(node)).map(({ hostname }) => hostname)
 
-/** As in `node2 is away and still needs the key so far`. */
 export const stillNeedKey = (away: readonly string[]): string =>
-  `${listed(away)} ${away.length === 1 ? 'is away and still needs' : 'are away and still need'} the key so far`
+  `${listed(away)} ${away.length === 1 ? 'is unreachable and still needs' : 'are unreachable and still need'} the old key`
 
-/** A manager that is away comes back locked with the key so far. @returns why that has to stay; null where it need not */
+/** Returns null if no manager needs the old key. */
 async function whyNeeded(engine: Engine, signal: AbortSignal): Promise<string | null> {
   try {
     const away = awayManagers(await listNodes(engine, signal))
     return away.length === 0 ? null : stillNeedKey(away)
   } catch {
-    // The change is made by now, and a key too many does no harm.
-    return 'whether a manager needs it could not be read'
+    // The change has already been made, and keeping an extra key is harmless.
+    return 'Swarmdeck could not check whether a manager still needs it'
   }
 }
 
@@ -105,13 +103,13 @@ async function letGo(
   signal: AbortSignal,
 ): Promise<string | null> {
   const why = await whyNeeded(engine, signal)
-  if (why !== null) return unlockKeys.kept(swarmId) === null ? null : `The unlock key is still kept: ${why}`
-  // Also where this program cannot open it, as the browser host what the desktop has sealed.
+  if (why !== null) return unlockKeys.kept(swarmId) === null ? null : `The unlock key remains saved: ${why}`
+  // Delete it even if this process cannot decrypt it, such as a key saved by the desktop app in browser mode.
   await unlockKeys.retire(swarmId)
   return null
 }
 
-/** The change is made by now: a key that cannot be kept is a remark, not a failure. */
+/** The change has already been made, so a failure to save the key is only a warning. */
 async function keepKey(
   engine: Engine,
   unlockKeys: ClusterTools['unlockKeys'],
@@ -120,14 +118,14 @@ async function keepKey(
 ): Promise<string> {
   try {
     const { persistent } = await unlockKeys.keep(swarmId, await readUnlockKey(engine, signal))
-    const told = persistent ? 'The unlock key is kept' : 'The unlock key is kept until Swarmdeck closes'
+    const told = persistent ? 'The unlock key is saved' : 'The unlock key is saved until Swarmdeck closes'
     if (unlockKeys.all(swarmId).length < 2) return told
     const why = await whyNeeded(engine, signal)
-    if (why !== null) return `${told}, and the one before: ${why}`
+    if (why !== null) return `${told}, along with the previous one: ${why}`
     unlockKeys.settle(swarmId)
     return told
   } catch (error) {
     const because = error instanceof AppError ? ` ${error.message}` : ''
-    return `The unlock key could not be kept.${because} Show it and put it in a safe place.`
+    return `The unlock key could not be saved.${because} View it on the Cluster page and store it somewhere safe.`
   }
 }

@@ -1,4 +1,4 @@
-// What keeps a manager from being copied while another one is down: by this program, or by anybody else.
+// A backup must not stop a manager while another one is down, regardless of who stopped it.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
@@ -39,20 +39,23 @@ function begun({ follow }: Accepted) {
   return follow.run(around, signal)[Symbol.asyncIterator]()
 }
 
-it('a second backup of the same swarm is refused until the first has ended, through any connection', async () => {
+it('rejects a second backup of the same swarm from any connection until the first finishes', async () => {
   const accepted = await backUp('one')
   const late = await backUp('two')
   const first = begun(accepted)
   await first.next()
-  const refusal = { code: 'engine.conflict', message: expect.stringContaining('already, on node1') }
+  const refusal = {
+    code: 'engine.conflict',
+    message: expect.stringContaining('already in progress on node1'),
+  }
   await expect(backUp('two')).rejects.toMatchObject(refusal)
-  // One that was accepted in the same moment stops nothing either.
+  // A backup that was accepted at the same time must not stop Docker either.
   await expect(begun(late).next()).rejects.toMatchObject(refusal)
   await first.return?.()
   await expect(backUp('two')).resolves.toBeDefined()
 })
 
-it('no engine is stopped where another manager is down that the list still calls reachable', async () => {
+it('does not stop Docker if another manager is down but still listed as reachable', async () => {
   const stopped = new AppError('docker.notRunning', 'Nobody listens there.')
   hosts.set('node2', fakeHost({ engine: stopped }))
   const steps = begun(await backUp('one'))
@@ -61,7 +64,7 @@ it('no engine is stopped where another manager is down that the list still calls
   }
   await expect(toTheEnd()).rejects.toMatchObject({
     code: 'swarm.quorumAtRisk',
-    message: expect.stringContaining('1 of 3 managers answer, and 2 are needed'),
+    message: expect.stringContaining('1 of 3 managers are reachable, and quorum requires 2'),
   })
   expect(hosts.get('node1')?.ran).toHaveLength(1)
 })

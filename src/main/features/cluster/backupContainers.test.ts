@@ -1,4 +1,3 @@
-// What a backup says of the containers that belong to no service: the swarm does not start them again.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
@@ -33,32 +32,32 @@ afterEach(() => fake.close())
 
 const texts = (all: readonly Consequence[]): string[] => all.map(({ text }) => text)
 
-it('they are named, and those that a stop deletes apart', async () => {
+it('lists standalone containers, and separately those that are deleted on stop', async () => {
   const said = await plainStopping(async () => fake.engine, 'node1', signal)
-  expect(texts(said)).toEqual([
-    '1 container of no service stops on node1: proxy.',
-    'try ends and is deleted.',
-  ])
+  expect(texts(said)).toEqual(['1 standalone container stops on node1: proxy.', 'try stops and is deleted.'])
 })
 
-it('a machine without any has nothing to say', async () => {
+it('reports nothing if there are no standalone containers', async () => {
   fake.intercept = ({ path }) => (path === '/containers/json' ? { body: containers.slice(1, 2) } : undefined)
   expect(await plainStopping(async () => fake.engine, 'node1', signal)).toEqual([])
 })
 
-it('where the node cannot be asked, they are mentioned all the same', async () => {
+it('shows a generic warning if the node is unreachable', async () => {
   const said = await plainStopping((limit) => fakeHost({}).engine(limit), 'node2', signal)
-  expect(texts(said)).toEqual(['Other containers on node2 stop too.'])
+  expect(texts(said)).toEqual(['Any standalone containers on node2 also stop.'])
 })
 
-it.each(['node1', 'node2'])('the preview of a backup of %s has them, and is a warning then', async (node) => {
-  const preview = await backupPreview(
-    fake.engine,
-    async () => sampleState({}),
-    { kind: 'swarm.backup', node, consent: false },
-    signal,
-    { nodeHost: async () => fakeHost({ engine: fake.engine }) },
-  )
-  expect(texts(preview.consequences)).toContain(`1 container of no service stops on ${node}: proxy.`)
-  expect(preview.destructive).toBe(true)
-})
+it.each(['node1', 'node2'])(
+  'lists them in the backup preview for %s and marks it as destructive',
+  async (node) => {
+    const preview = await backupPreview(
+      fake.engine,
+      async () => sampleState({}),
+      { kind: 'swarm.backup', node, consent: false },
+      signal,
+      { nodeHost: async () => fakeHost({ engine: fake.engine }) },
+    )
+    expect(texts(preview.consequences)).toContain(`1 standalone container stops on ${node}: proxy.`)
+    expect(preview.destructive).toBe(true)
+  },
+)

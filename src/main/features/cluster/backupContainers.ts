@@ -1,4 +1,4 @@
-// The containers of a machine that belong to no service: they stop with its engine, and no swarm starts them again.
+// Previews the effect of a Docker restart on standalone containers, which Swarm does not restart.
 import { z } from 'zod'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -8,16 +8,16 @@ import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 
 const running = list(z.object({ Id: text, Names: list(z.string()), Labels: labelMap }))
 const details = z.object({ HostConfig: z.object({ AutoRemove: flag }).nullish() })
-/** A preview does not wait for a node that stays silent. */
+/** Keeps an unresponsive node from blocking the preview. */
 const limitMs = 8000
 
 interface Plain {
   readonly name: string
-  /** Run with --rm: deleted as soon as it stops. */
+  /** Started with --rm, so it is deleted when it stops. */
   readonly passing: boolean
 }
 
-/** What becomes of them while the engine is down. Never throws but when cancelled: a node may not be reached from here. */
+/** Returns a generic warning if the node is unreachable. Throws only if the signal aborts. */
 export async function plainStopping(
   engine: (signal: AbortSignal) => Promise<Engine>,
   name: string,
@@ -31,14 +31,13 @@ export async function plainStopping(
     return [
       consequence(
         'warn',
-        `Other containers on ${name} stop too.`,
-        'Which ones could not be asked. They are started again; what was run with --rm is deleted.',
+        `Any standalone containers on ${name} also stop.`,
+        'They could not be listed. They are restarted afterward, except for those started with --rm, which are deleted.',
       ),
     ]
   }
 }
 
-/** GET /containers/json, and each of those of no service. */
 async function plainOn(engine: Engine, signal: AbortSignal): Promise<Plain[]> {
   const about = 'its containers'
   const all = parseRecord(running, await askJson(engine, { path: '/containers/json', about }, signal), about)
@@ -62,8 +61,8 @@ function inWords(plain: readonly Plain[], node: string): Consequence[] {
       : [
           consequence(
             'warn',
-            `${counted(staying.length, 'container')} of no service ${staying.length === 1 ? 'stops' : 'stop'} on ${node}: ${listed(staying)}.`,
-            'The machine starts what ran there again, once its engine is back.',
+            `${counted(staying.length, 'standalone container')} ${staying.length === 1 ? 'stops' : 'stop'} on ${node}: ${listed(staying)}.`,
+            'Standalone containers are restarted once Docker is running again.',
           ),
         ]),
     ...(passing.length === 0
@@ -71,8 +70,8 @@ function inWords(plain: readonly Plain[], node: string): Consequence[] {
       : [
           consequence(
             'bad',
-            `${listed(passing)} ${passing.length === 1 ? 'ends and is' : 'end and are'} deleted.`,
-            'Run with --rm, a container goes as soon as it stops.',
+            `${listed(passing)} ${passing.length === 1 ? 'stops and is' : 'stop and are'} deleted.`,
+            'Containers started with --rm are deleted when they stop.',
           ),
         ]),
   ]

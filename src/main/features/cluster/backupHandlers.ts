@@ -1,4 +1,4 @@
-// The backups kept here: listed, handed out, deleted. What is done with them is written to the audit log.
+// Lists, downloads and deletes Raft backups. Downloads and deletions are recorded in the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Backups } from './backups/backups.ts'
@@ -14,7 +14,7 @@ export interface BackupParts {
   readonly audit: Pick<AuditLog, 'add'>
 }
 
-/** 256 KiB once it is base64; without padding in the middle, being a multiple of three. */
+/** 256 KiB after base64 encoding. A multiple of three, so that only the last chunk has padding. */
 const pieceBytes = 192 * 1024
 
 export function backupHandlers(
@@ -38,7 +38,7 @@ export function backupHandlers(
     },
     readBackup: async function* ({ id }, { signal, caller }) {
       const about = await backups.get(id)
-      record(caller, 'backup.read', about, 'handed out the copy of its Raft state')
+      record(caller, 'backup.read', about, 'downloaded the Raft state backup')
       for await (const bytes of backups.read(id, signal)) {
         for (let at = 0; at < bytes.length; at += pieceBytes) {
           yield Buffer.from(bytes.subarray(at, at + pieceBytes)).toString('base64')
@@ -49,7 +49,7 @@ export function backupHandlers(
       const about = await backups.get(id).catch(() => null)
       await backups.remove(id)
       backupKeys.forget(id)
-      if (about !== null) record(caller, 'backup.remove', about, 'deleted the copy of its Raft state')
+      if (about !== null) record(caller, 'backup.remove', about, 'deleted the Raft state backup')
     },
   }
 }

@@ -1,4 +1,4 @@
-// What copying a manager's Raft state means: its engine stops for a while, and what is kept here opens the swarm.
+// Previews a Raft backup, which briefly stops Docker on a manager and copies the swarm's secrets.
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -18,8 +18,8 @@ import type { PreviewBody } from '../../core/actions/define.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
 
 /**
- * GET /nodes, /swarm, /info, /tasks; GET /containers/json on the node's own engine. Errors: as the action itself.
- * @param tools the way to the other nodes; without it only the connected engine is asked for its containers
+ * Throws the same errors as the action.
+ * @param tools needed to list containers on any node other than the connected one
  */
 export async function backupPreview(
   engine: Engine,
@@ -46,13 +46,13 @@ export async function backupPreview(
   const { hostname: name } = node
   const ownEngine = async (limit: AbortSignal): Promise<Engine> => {
     if (standing.nodeId === node.id) return engine
-    if (tools === undefined) throw new AppError('internal', 'There is no way to that node.')
+    if (tools === undefined) throw new AppError('internal', 'There is no connection to that node.')
     return (await tools.nodeHost(node.id, limit)).engine(limit)
   }
   const plain = await plainStopping(ownEngine, name, signal)
   return {
     title: `Back up ${name}?`,
-    intro: `The engine of ${name} stops for some seconds, while its Raft state is copied.`,
+    intro: `Docker on ${name} stops for a few seconds while its Raft state is copied.`,
     consequences: [
       quorumMeanwhile(node, left),
       stopping(tasks.length, single, name),
@@ -61,27 +61,27 @@ export async function backupPreview(
         ? [
             consequence(
               'hold',
-              'This connection goes to it.',
-              'It is lost for that time and comes back by itself.',
+              'Swarmdeck is connected through this node.',
+              'The connection drops and then reconnects automatically.',
             ),
           ]
         : []),
       consequence(
         'ok',
-        'The machine itself starts the engine again.',
-        'Also where the link breaks, Swarmdeck ends or something fails on the way.',
+        'Docker restarts automatically.',
+        'This happens even if the connection drops, Swarmdeck exits or a step fails.',
       ),
       ...(isAutolocked(swarm) ? autolocked(name) : []),
       consequence(
         'hold',
-        'The copy holds every secret of the swarm and the key of its CA.',
-        'It is kept in the data folder here, readable by your account only. Anyone with this file controls the swarm.',
+        'The backup contains all of the swarm’s secrets and its CA key.',
+        'It is stored in Swarmdeck’s data folder, readable only by your account. Anyone with this file can control the swarm.',
       ),
     ],
     confirm: `Back up ${name}`,
     destructive: tasks.length > 0 || plain.length > 0 || !left.holds,
     typedName: null,
-    note: 'Stopping it in the middle starts the engine again.',
+    note: 'If you stop the backup, Docker is restarted.',
   }
 }
 
@@ -90,46 +90,46 @@ function quorumMeanwhile({ hostname: name, manager }: SwarmNode, left: Meanwhile
   if (managers === 1) {
     return consequence(
       'bad',
-      'Nothing can be changed in the swarm meanwhile.',
-      `${name} is its only manager. What runs elsewhere goes on running.`,
+      'The swarm cannot be changed during the backup.',
+      `${name} is the only manager. Tasks on other nodes keep running.`,
     )
   }
   if (!holds) {
     return consequence(
       'bad',
-      'The swarm has no majority meanwhile.',
-      `Without ${name} ${answering} of ${managers} managers answer, and ${needed} are needed: nothing can be changed until it is back.`,
+      'The swarm loses quorum during the backup.',
+      `Without ${name}, ${answering} of ${managers} managers are reachable, and quorum requires ${needed}. Nothing can be changed until it is back.`,
     )
   }
   return consequence(
     'ok',
-    `${answering} of ${managers} managers stay up, and ${needed} are needed.`,
-    manager?.leader === true ? `${name} leads now: another one takes over within seconds.` : '',
+    `${answering} of ${managers} managers stay up, and quorum requires ${needed}.`,
+    manager?.leader === true ? `${name} is the leader. Another manager takes over within seconds.` : '',
   )
 }
 
 function stopping(tasks: number, single: number, name: string): Consequence {
-  if (tasks === 0) return consequence('ok', `No task runs on ${name}.`)
+  if (tasks === 0) return consequence('ok', `No tasks are running on ${name}.`)
   const gap =
     single === 0
       ? ''
-      : ` ${counted(single, 'service')} ${single === 1 ? 'has its' : 'have their'} only replica there.`
+      : ` ${counted(single, 'service')} ${single === 1 ? 'has its' : 'have their'} only replica on this node.`
   return consequence(
     'warn',
     `${counted(tasks, 'task')} ${tasks === 1 ? 'stops' : 'stop'} on ${name}.`,
-    `A swarm’s containers stop with their engine; they are started again there or elsewhere.${gap} Drain it first to avoid a gap.`,
+    `Swarm restarts them on this node or another.${gap} Drain the node first to avoid downtime.`,
   )
 }
 
 const autolocked = (name: string): Consequence[] => [
   consequence(
     'warn',
-    `${name} comes back locked, and is unlocked at once.`,
-    'Should Swarmdeck end before, unlock it by hand.',
+    `${name} restarts locked, and Swarmdeck unlocks it immediately.`,
+    'If Swarmdeck exits before then, unlock it manually.',
   ),
   consequence(
     'hold',
-    'The copy is of use only with the present unlock key.',
-    'Autolock is on. Keep the key as long as the backup, also after it was rotated.',
+    'Restoring this backup requires the current unlock key.',
+    'Autolock is on. Keep the key for as long as you keep the backup, even after rotating it.',
   ),
 ]

@@ -1,4 +1,4 @@
-// Copying a manager's Raft state, step by step: the engine is down as short as it can be, and runs again whatever happens.
+// The steps of a Raft backup. Docker is stopped as briefly as possible and is always restarted.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
@@ -25,12 +25,11 @@ export interface BackupScene {
   readonly node: SwarmNode
   readonly swarmId: string
   readonly autolock: boolean
-  /** Unlocks the node when its engine is back; empty without autolock. */
+  /** Unlocks the node after Docker restarts. Empty if autolock is off. */
   readonly key: string
   readonly consent: boolean
 }
 
-/** For its archive's overhead, bytes. */
 const spareBytes = 16 * 1024 * 1024
 const backMs = 3 * 60_000
 
@@ -58,7 +57,7 @@ export function backupSteps(
   const check: Step = {
     title: `Check ${name}`,
     async *take(tools, signal) {
-      yield { detail: `Looking at ${name}` }
+      yield { detail: `Checking ${name}` }
       const machine = yield* lookedAt(engine, shell, signal)
       const service = stoppable(machine, name)
       const { rootDir, stateBytes } = machine
@@ -69,43 +68,43 @@ export function backupSteps(
       guardBackup(node, left, scene.consent)
       found = { ...machine, service }
       const staying =
-        left.managers === 1 ? 'the only manager' : `${left.answering} of ${left.managers} managers stay`
+        left.managers === 1 ? 'the only manager' : `${left.answering} of ${left.managers} managers stay up`
       return { state: 'done', detail: `${preciseBytes(stateBytes)} to copy; ${staying}` }
     },
   }
   const stop: Step = {
-    title: `Stop the engine of ${name}`,
+    title: `Stop Docker on ${name}`,
     async *take(_, signal) {
-      if (found === null) throw new AppError('internal', 'The machine was not looked at.')
+      if (found === null) throw new AppError('internal', 'The node has not been inspected.')
       const { rootDir, service } = found
       yield* down.begin({ rootDir, service, ...changes.copy }, signal)
       wasStopped = true
-      return yield* reach('changing', 'It is down', signal)
+      return yield* reach('changing', 'Stopped', signal)
     },
   }
   const copy: Step = {
-    title: 'Copy its Raft state',
+    title: 'Copy the Raft state',
     async *take(_, signal) {
-      const outcome = yield* reach('starting', 'Copied there', signal)
+      const outcome = yield* reach('starting', 'Copied', signal)
       copiedAt = new Date().toISOString()
       return outcome
     },
   }
   const start: Step = {
-    title: `Start the engine of ${name} again`,
+    title: `Restart Docker on ${name}`,
     always: true,
     async *take(_, signal) {
-      if (!wasStopped && !down.unsettled) return { state: 'skipped', detail: 'It was never stopped' }
+      if (!wasStopped && !down.unsettled) return { state: 'skipped', detail: 'Docker was not stopped' }
       wasStopped = true
       yield* down.settle(signal)
-      return { state: 'done', detail: 'It was started' }
+      return { state: 'done', detail: 'Started' }
     },
   }
   const back: Step = {
-    title: `Wait until ${name} is back in the swarm`,
+    title: `Wait for ${name} to rejoin the swarm`,
     always: true,
     async *take(_, signal) {
-      if (!wasStopped) return { state: 'skipped', detail: 'It never left' }
+      if (!wasStopped) return { state: 'skipped', detail: 'Docker was not stopped' }
       const { manager } = yield* untilStanding(leadsOrDemoted(), {
         engine,
         name,
@@ -114,18 +113,19 @@ export function backupSteps(
         limitMs: backMs,
       })
       isBack = true
-      if (!manager) return { state: 'done', detail: 'It was demoted meanwhile, and takes part as a worker' }
-      return { state: 'done', detail: scene.autolock ? 'It is unlocked and takes part' : 'It takes part' }
+      if (!manager)
+        return { state: 'done', detail: 'Rejoined as a worker, because it was demoted during the backup' }
+      return { state: 'done', detail: scene.autolock ? 'Unlocked and rejoined' : 'Rejoined' }
     },
   }
   const download: Step = {
-    title: 'Download the copy and check it',
+    title: 'Download and verify the backup',
     async *take(_, signal) {
       const packed = yield* down.follow('packed', signal)
       if (packed.kind === 'running' || packed.status.phase !== 'packed' || found === null) {
         throw packed.kind === 'running' && packed.error !== null
           ? packed.error
-          : new AppError('engine.failed', `The copy on ${name} could not be packed.`)
+          : new AppError('engine.failed', `The backup archive could not be created on ${name}.`)
       }
       const archive = packed.status
       const place = await down.place(found.rootDir, signal)
@@ -145,21 +145,21 @@ export function backupSteps(
       if (scene.key !== '') await backupKeys.keep(kept, scene.key)
       return {
         state: 'done',
-        detail: `${preciseBytes(kept.bytes)}; SHA-256 ${kept.sha256}, the same there and here`,
+        detail: `${preciseBytes(kept.bytes)}; SHA-256 ${kept.sha256} verified`,
       }
     },
   }
   const tidy: Step = {
-    title: `Delete the copy on ${name}`,
+    title: `Delete temporary files on ${name}`,
     always: true,
     async *take(_, signal) {
       const isGone = yield* down.close(signal)
       return isGone
-        ? { state: 'done', detail: 'Nothing is left there' }
-        : { state: 'skipped', detail: 'It goes by itself within a quarter of an hour' }
+        ? { state: 'done', detail: 'Deleted' }
+        : { state: 'skipped', detail: 'They are deleted automatically within 15 minutes' }
     },
   }
-  // Last, when the copy is safe: an engine that was not locked keeps its part in them.
+  // Runs last, after the backup is saved. Needed only with autolock, because unlocking can break overlay networks.
   const overlays = overlaysAgain({
     name,
     host,
@@ -186,25 +186,25 @@ export function backupSteps(
     closing: {
       done: () =>
         kept === null
-          ? `${name} was copied`
+          ? `Backed up ${name}`
           : `Backed up ${name}: ${preciseBytes(kept.bytes)} in ${kept.path}`,
       standing: () => {
         const open = down.unsettledInWords ?? overlays.unsettledInWords()
-        const copy = kept === null ? 'no backup was kept' : `its backup is in ${kept.path}`
+        const copy = kept === null ? 'no backup was saved' : `its backup is in ${kept.path}`
         if (open !== null) return kept === null ? open : `${open}; ${copy}`
-        if (!wasStopped) return `Nothing was done on ${name}`
-        return `The engine of ${name} was started again, and ${copy}`
+        if (!wasStopped) return `No changes were made on ${name}`
+        return `Docker on ${name} was restarted, and ${copy}`
       },
     },
   }
 
-  /** Another program may have stopped a manager a moment ago. */
+  /** Another process may have just stopped a manager. */
   async function others(tools: StepTools, signal: AbortSignal): Promise<Meanwhile> {
     const nodes = await listNodes(await tools.engine(signal), signal)
     return meanwhile(await askedManagers(nodes, node.id, { nodeHost }, signal), node.id)
   }
 
-  /** The job so far; one that failed has started the engine again. */
+  /** If the job fails, it has already restarted Docker. */
   async function* reach(
     until: 'changing' | 'starting',
     detail: string,
@@ -217,13 +217,11 @@ export function backupSteps(
   }
 }
 
-// The managers as they answer themselves. The list of nodes goes on calling one reachable for half a minute after it stopped.
-
 const patienceMs = 10_000
 
 /**
- * The same nodes, with managers whose engine is down or takes no part as unreachable. GET /info on each but `except`, over
- * its own link; one that cannot be asked is believed.
+ * Swarm lists a stopped manager as reachable for about 30 s, so this queries each one directly and marks it
+ * unreachable if it is down or not participating. A manager that cannot be queried keeps its listed status.
  */
 async function askedManagers(
   nodes: readonly SwarmNode[],

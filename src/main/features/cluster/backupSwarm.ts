@@ -1,4 +1,4 @@
-// Copying the Raft state of one manager: what keeps it from that, and what it takes.
+// Validates and starts the backup of one manager's Raft state.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
@@ -13,14 +13,14 @@ import type { ClusterTools } from './tools.ts'
 
 export type BackupAction = ActionOf<'swarm.backup'>
 
-/** GET /nodes, /swarm, /swarm/unlockkey. Errors: as guardBackup and refuseSecond. What is done on the machine are the steps. */
+/** Throws the errors of `assertCanBackUp` and `assertNoBackupRunning`. Only the steps change the node. */
 export async function backUp(
   engine: Engine,
   action: BackupAction,
   tools: ClusterTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
-  // The way to a node is known once it was seen.
+  // Load the cluster state too, because node connections are derived from it.
   const [, node, nodes, swarm] = await Promise.all([
     tools.picture(signal),
     getNode(engine, action.node, signal),
@@ -30,7 +30,7 @@ export async function backUp(
   refuseSecond(swarm.ID)
   guardBackup(node, meanwhile(nodes, node.id), action.consent)
   const autolock = isAutolocked(swarm)
-  // It comes back locked, and then this is needed at once. It is held here and nowhere else.
+  // The node restarts locked, so the key must be read first. It is held only in memory.
   const key = autolock ? await readUnlockKey(engine, signal) : ''
   const { steps, closing, leftovers } = backupSteps(
     { node, swarmId: swarm.ID, autolock, key, consent: action.consent },

@@ -1,4 +1,4 @@
-// Forcing a new cluster on an engine whose answer is lost, or long in coming.
+// Forcing a new cluster when Docker's response is lost or slow.
 import { connect } from 'node:net'
 import { afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { dockerOver } from '../../core/docker/dockerClient.ts'
@@ -15,7 +15,7 @@ afterEach(async () => {
   await fake.close()
 })
 
-it('waits for an engine that is still on its way into it, and asks no second time', async () => {
+it('waits for an init in progress after a lost connection, without sending it again', async () => {
   fake = await fakeSwarm()
   const { socketPath } = fake
   const agent = new LinkAgent(() => connect(socketPath))
@@ -33,11 +33,11 @@ it('waits for an engine that is still on its way into it, and asks no second tim
   const cluster = { name: 'node1', engine: async () => engine, advertise: '10.0.0.11', autolock: false }
   const said: string[] = []
   for await (const { detail } of beginNewCluster(cluster, new AbortController().signal)) said.push(detail)
-  expect(said).toContain('The link broke; looking what became of it')
+  expect(said).toContain('The connection was lost; checking the result')
   expect(fake.postsTo('/swarm/init')).toHaveLength(1)
 })
 
-it('does not give up an engine that takes longer than expected and is on its way', async () => {
+it('keeps waiting after a timeout if the init is still in progress', async () => {
   fake = await fakeSwarm()
   const { engine } = fake
   const limit = new AbortController()
@@ -55,6 +55,6 @@ it('does not give up an engine that takes longer than expected and is on its way
   const cluster = { name: 'node1', engine: async () => engine, advertise: '10.0.0.11', autolock: false }
   const said: string[] = []
   for await (const { detail } of beginNewCluster(cluster, new AbortController().signal)) said.push(detail)
-  expect(said).toContain('The engine takes long; looking what became of it')
+  expect(said).toContain('The request timed out; checking the result')
   expect(fake.postsTo('/swarm/init')).toHaveLength(1)
 })

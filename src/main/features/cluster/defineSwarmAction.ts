@@ -1,4 +1,4 @@
-// Actions on the swarm as such are given join tokens and unlock keys: whatever comes back, errors too, holds none.
+// Swarm actions receive join tokens and unlock keys, so those are scrubbed from all results and errors.
 import type { ActionKind, ActionOf } from '../../../shared/actions/index.ts'
 import type { Follow, StepSighting } from '../../core/actions/accepted.ts'
 import type { ActionDefinition } from '../../core/actions/define.ts'

@@ -1,4 +1,4 @@
-// The scripts run in a shell whose iptables is a file of rules.
+// Runs the scripts with a fake iptables that stores its rules in a file.
 import { execFileSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,7 +18,7 @@ case $verb in
   -D) grep -qxF -e "$*" "$f" || exit 1; grep -vxF -e "$*" "$f" > "$f.new"; mv "$f.new" "$f" ;;
 esac`
   writeFileSync(join(folder, 'iptables'), iptables)
-  // Nothing shall live on after the test.
+  // Fake setsid too, so that no process outlives the test.
   writeFileSync(join(folder, 'setsid'), `#!/bin/sh\nprintf '%s' "$3" > ${folder}/later`)
   for (const each of ['iptables', 'setsid']) chmodSync(join(folder, each), 0o755)
 })
@@ -30,8 +30,8 @@ const run = (script: string): string =>
   })
 const rules = (): string => readFileSync(join(folder, 'rules'), 'utf8').trim()
 
-describe('a detour from an old address', () => {
-  it('is one rule, however often it is opened, and none once it is closed', () => {
+describe('a redirect from an old address', () => {
+  it('can be added and removed idempotently', () => {
     run(openDetour(addresses))
     run(openDetour(addresses))
     expect(rules()).toBe(
@@ -42,14 +42,14 @@ describe('a detour from an old address', () => {
     expect(rules()).toBe('')
   })
 
-  it('closes itself later, should nobody come back to do it', () => {
+  it('removes itself after a delay', () => {
     run(openDetour(addresses))
     expect(existsSync(join(folder, 'later'))).toBe(true)
     run(readFileSync(join(folder, 'later'), 'utf8').replace('sleep 900; ', ''))
     expect(rules()).toBe('')
   })
 
-  it('reads as a command for the user, also for IPv6', () => {
+  it('formats a command for the user, including for IPv6', () => {
     expect(detourCommand('close', { told: '[fd00::2]:2377', now: '[fd00::4]:2377' })).toBe(
       'ip6tables -t nat -D OUTPUT -p tcp -d fd00::2 --dport 2377 -m comment --comment swarmdeck-old-address -j DNAT --to-destination [fd00::4]:2377',
     )

@@ -1,11 +1,11 @@
-// On one machine, leads what goes to a manager's old address to its present one. Managers know each other by certificate,
-// not by address, so nothing else has to know. Pure: scripts only.
+// Builds iptables scripts that redirect a node's traffic from a manager's old address to its current one. This
+// works because managers identify each other by certificate, not by address.
 import { hostOf, portOf } from '../../core/state/savedAddresses.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
 
 type Addresses = Pick<OldAddress, 'told' | 'now'>
 
-/** It goes by itself after that time, whatever became of us; seconds. */
+/** The rule removes itself after this time, even if Swarmdeck exits. */
 export const detourSeconds = 900
 
 export const detourTool = (address: string): string =>
@@ -23,7 +23,7 @@ const rule = ({ told, now }: Addresses): string =>
 export const detourCommand = (verb: 'open' | 'close', addresses: Addresses): string =>
   `${detourTool(addresses.told)} -t nat ${verb === 'open' ? '-I' : '-D'} ${rule(addresses)}`
 
-/** Opening twice is opening once. @param addresses IP addresses with their port: they stand in the script as they are */
+/** Idempotent. The addresses are inserted unescaped, so they must be validated IP addresses with ports. */
 export function openDetour(addresses: Addresses): string {
   const tool = `${detourTool(addresses.told)} -w -t nat`
   const there = rule(addresses)
@@ -33,7 +33,7 @@ export function openDetour(addresses: Addresses): string {
   ].join('\n')
 }
 
-/** One that is closed already is fine. */
+/** Succeeds even if the rule does not exist. */
 export const closeDetour = (addresses: Addresses): string => `${closeAll(addresses)}; true`
 
 const closeAll = (addresses: Addresses): string =>

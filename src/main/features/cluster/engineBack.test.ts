@@ -1,4 +1,3 @@
-// When an engine that was down counts as back.
 import { afterEach, expect, it, vi } from 'vitest'
 import type { Standing } from '../../core/docker/membership.ts'
 import { leadsOrDemoted } from './engineBack.ts'
@@ -18,7 +17,7 @@ const standing = (manager: boolean, state: Standing['state'] = 'active'): Standi
   managers: [],
 })
 
-it('is as soon as it manages again, but as a worker only once it stays one', () => {
+it('accepts a manager immediately, and a worker only after its role has settled', () => {
   vi.useFakeTimers()
   const isBack = leadsOrDemoted()
   expect(isBack(standing(false))).toBe(false)

@@ -1,4 +1,4 @@
-// What is asked of an engine around a restart: where its files are, and whether it is a working manager again.
+// Inspects a node before a Docker restart, and waits for it to rejoin afterward.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -15,16 +15,15 @@ import { pause } from '../../../shared/util/pause.ts'
 const rootRecord = z.object({ DockerRootDir: text })
 const lookEveryMs = 1000
 
-/** GET /info: DockerRootDir, as in `/var/lib/docker`. */
+/** For example, `/var/lib/docker`. */
 export async function dockerRootDir(engine: Engine, signal: AbortSignal): Promise<string> {
-  const raw = await askJson(engine, { path: '/info', about: 'the engine itself' }, signal)
-  return parseRecord(rootRecord, raw, 'itself').DockerRootDir || '/var/lib/docker'
+  const raw = await askJson(engine, { path: '/info', about: 'Docker' }, signal)
+  return parseRecord(rootRecord, raw, 'the system info').DockerRootDir || '/var/lib/docker'
 }
 
-/** A machine whose engine was restarted a moment ago has a link that is about to break. Milliseconds. */
+/** If Docker has just restarted, the connection is about to drop, so allow time to retry. */
 const soonMs = 20_000
 
-/** The machine whose engine this is, looked at before it is stopped. */
 export async function* lookedAt(
   engine: (signal: AbortSignal) => Promise<Engine>,
   shell: (signal: AbortSignal) => Promise<Shell>,
@@ -39,15 +38,15 @@ export async function* lookedAt(
 interface Waiting {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
   readonly name: string
-  /** For a manager that comes back locked; empty where there is none. */
+  /** Used if the manager restarts locked. Empty if there is no key. */
   readonly key: string
   readonly signal: AbortSignal
   readonly limitMs: number
 }
 
 /**
- * Until the engine answers and `isGood` says so of where it stands; a locked one is unlocked.
- * @throws AppError `swarm.locked` without a key, `swarm.unlockKeyWrong`, `timeout` with the engine's own words
+ * Waits until Docker responds and `isReady` accepts its swarm state. Unlocks the node if needed.
+ * Throws `swarm.locked` if there is no key, `swarm.unlockKeyWrong`, or `timeout` with Docker's error message.
  */
 export async function* untilStanding(
   isGood: (standing: Standing) => boolean,
@@ -63,11 +62,11 @@ export async function* untilStanding(
     if (isGood(standing)) return standing
     if (standing.state === 'locked' && !unlocking) {
       if (key === '') {
-        throw new AppError('swarm.locked', `${name} is back and waits for its unlock key.`, {
-          hint: 'Unlock the swarm on it.',
+        throw new AppError('swarm.locked', `${name} has restarted and is waiting for the unlock key.`, {
+          hint: 'Unlock the swarm on that node.',
         })
       }
-      yield { detail: `${name} is locked: unlocking it`, log: [`Unlocking ${name}`] }
+      yield { detail: `${name} is locked; unlocking it`, log: [`Unlocking ${name}`] }
       yield* patiently(async (each) => sendKey(await engine(each), key, true, each), {
         signal,
         limitMs: 60_000,
@@ -77,9 +76,13 @@ export async function* untilStanding(
     }
     if (Date.now() > deadline) {
       const why = standing.error === '' ? `it is ${standing.state}` : standing.error
-      throw new AppError('timeout', `The engine of ${name} runs, but is not back in the swarm: ${why}.`, {
-        hint: 'It goes on trying by itself. Look at the node in a while; its engine’s log says more.',
-      })
+      throw new AppError(
+        'timeout',
+        `Docker is running on ${name}, but the node has not rejoined the swarm: ${why}.`,
+        {
+          hint: 'Docker keeps trying automatically. Check the node again later, or see its Docker log for details.',
+        },
+      )
     }
     yield { detail: standing.error === '' ? `${name} is ${standing.state}` : standing.error }
     await pause(lookEveryMs, signal)
@@ -87,14 +90,14 @@ export async function* untilStanding(
   }
 }
 
-/** A manager that takes part and sees a leader. */
+/** True if the node is a manager and its swarm has a leader. */
 export const leadsOrFollows = ({ state, manager, error }: Standing): boolean =>
   state === 'active' && manager && error === ''
 
-/** An engine that has just started may be a worker until it knows its role; milliseconds. */
+/** Right after starting, a manager may briefly report that it is a worker. */
 const roleMs = 10_000
 
-/** For one manager that comes back: as such, or as a worker for good where it was demoted meanwhile. */
+/** Accepts an active manager, or a node that stays a worker because it was demoted while down. Stateful. */
 export function leadsOrDemoted(): (standing: Standing) => boolean {
   let workerSince: number | null = null
   return (standing) => {
@@ -104,7 +107,7 @@ export function leadsOrDemoted(): (standing: Standing) => boolean {
   }
 }
 
-/** What a step does; where the user stops it in the middle, it ended there. */
+/** Turns an error caused by the user stopping the step into a `stopped` outcome. */
 export async function* orStopped(
   signal: AbortSignal,
   taking: AsyncGenerator<Glimpse, Outcome>,

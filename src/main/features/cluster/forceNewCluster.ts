@@ -1,4 +1,4 @@
-// A manager without quorum goes on alone.
+// Recovers from a lost quorum by making one manager the only manager.
 import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
@@ -7,7 +7,7 @@ import { forceNewSteps } from './forceNewSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivor.ts'
 import type { ClusterTools } from './tools.ts'
 
-/** Errors: as readSurvivor. */
+/** Throws the errors of `readSurvivor`. */
 export async function forceNew(
   engine: Engine,
   action: ForceNewAction,

@@ -1,4 +1,4 @@
-// What going on alone means: for the other managers, for what runs, for the key under autolock.
+// Previews the effects of forcing a new cluster.
 import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { consequence, listed } from '../../core/actions/consequence.ts'
@@ -8,7 +8,7 @@ import { readSurvivor, type ForceNewAction } from './survivor.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { ClusterTools } from './tools.ts'
 
-/** GET /info, /nodes, and a look at the machine. Errors: as the action itself. */
+/** Throws the same errors as the action. */
 export async function forceNewPreview(
   engine: Engine,
   action: ForceNewAction,
@@ -24,42 +24,42 @@ export async function forceNewPreview(
     .map(({ address }) => address)
   return {
     title: `Force a new cluster on ${name}?`,
-    intro: `${name} becomes the only manager, with all it knows.`,
+    intro: `${name} becomes the only manager and keeps its copy of the swarm state.`,
     consequences: [
       consequence(
         'bad',
         lost.length === 0
-          ? 'The other managers are managers no more.'
-          : `${listed(lost)} ${lost.length === 1 ? 'is a manager' : 'are managers'} no more.`,
-        'Only if they are gone for good: should they still decide among themselves, what they decided since is lost once they meet this one.',
+          ? 'The other managers lose their manager role.'
+          : `${listed(lost)} ${lost.length === 1 ? 'loses its' : 'lose their'} manager role.`,
+        'Continue only if they are permanently lost. If they still have quorum among themselves, their recent changes are lost when they reconnect to this node.',
       ),
       outside
         ? consequence(
             'warn',
-            'Nodes whose certificate has expired too have to join again.',
-            'Each that was off, or without a leader, for as long leaves by force and joins. The others come back by themselves, as workers.',
+            'Other nodes with expired certificates must rejoin.',
+            'Nodes that were offline or without a leader for as long must leave with --force and join again. The rest reconnect automatically as workers.',
           )
         : consequence(
             'warn',
-            'The other nodes come back by themselves, or have to join again.',
-            `Those that reach ${name} at ${advertise} are back within two minutes, as managers where they were managers. The others leave by force and join.`,
+            'The other nodes reconnect automatically or must rejoin.',
+            `Nodes that can reach ${name} at ${advertise} reconnect within two minutes, in their previous roles. The rest must leave with --force and join again.`,
           ),
       consequence(
         'warn',
-        'What only they had heard of is lost.',
-        `Changes that had not reached ${name} before it lost them.`,
+        'Recent changes may be lost.',
+        `This affects changes that had not been replicated to ${name} before it lost contact with the other managers.`,
       ),
       consequence(
         'ok',
-        'Services, secrets, configs and networks stay.',
-        `Tasks go on; what is missing is started on ${name} and the workers that answer. For up to a minute containers may not reach those on other nodes.`,
+        'Services, secrets, configs and networks are kept.',
+        `Tasks keep running, and missing ones start on ${name} and the reachable workers. Traffic between containers on different nodes may fail for up to a minute.`,
       ),
       ...(outside
         ? [
             consequence(
               'warn',
-              `The engine of ${name} stops, and starts in no swarm.`,
-              'Its certificate has expired, and Docker gives it a new one only in a new cluster. Should it not come to lead it, all is put back.',
+              `Docker on ${name} restarts outside the swarm.`,
+              'Its certificate has expired, and Docker issues a new one only for a new cluster. If the node does not become the leader, the change is rolled back.',
             ),
           ]
         : []),
@@ -68,8 +68,8 @@ export async function forceNewPreview(
         : [
             consequence(
               'warn',
-              `The engine of ${name} stops and starts, to open its key.`,
-              'Autolock is on. The key lies open on its disk until it leads; then swarm locks it again.',
+              `Docker on ${name} restarts so that the node key can be decrypted.`,
+              'Autolock is on. The key is stored unencrypted on disk until the node becomes the leader and Swarm encrypts it again.',
             ),
           ]),
       ...(outside || key !== null ? await plainStopping(async () => engine, name, signal) : []),
@@ -78,6 +78,6 @@ export async function forceNewPreview(
     destructive: true,
     typedName: name,
     ...(outside ? { commands: forceExpiredCommands(action.advertiseAddr) } : {}),
-    note: 'Cannot be undone. Bring a majority of the managers back instead wherever that is possible.',
+    note: 'Cannot be undone. If possible, bring a majority of the managers back online instead.',
   }
 }

@@ -1,5 +1,5 @@
-// A manager without quorum goes on alone, step by step. Under autolock its key is opened with the engine down, and locked
-// again whatever happens; one whose certificate has expired steps out of its swarm for it.
+// The steps that force a new cluster. With autolock, the node key is decrypted while Docker is stopped and is
+// always encrypted again. If the node certificate has expired, Docker is first restarted outside the swarm.
 import { AppError } from '../../../shared/errors.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import { EngineDown } from './raftState/engineDown.ts'
@@ -22,10 +22,10 @@ import {
 import { lockedAgain } from './openedKey.ts'
 import type { Survivor } from './survivor.ts'
 
-/** Without a quorum an engine takes half a minute until it answers at all. */
+/** Without quorum, Docker takes about 30 s to respond at all. */
 const startMs = 3 * 60_000
 
-/** Where it listens, and what it tells the others: as before, unless another address is asked for. */
+/** Keeps the previous listen and advertise addresses unless another one is requested. */
 export function addressesOf(
   { standing, machine }: Pick<Survivor, 'standing' | 'machine'>,
   asked: string | undefined,
@@ -50,8 +50,8 @@ export function forceNewSteps(
   const ready: Step = {
     title:
       key === null
-        ? `Start the engine of ${name} in no swarm: its certificate has expired`
-        : `Open the key of ${name} with the unlock key`,
+        ? `Restart Docker on ${name} outside the swarm (expired certificate)`
+        : `Decrypt the node key on ${name}`,
     async *take(tools, signal) {
       const { rootDir, service } = stopping(machine, name)
       if (key !== null) {
@@ -72,7 +72,9 @@ export function forceNewSteps(
       yield* untilStanding(isUp, { engine, name, key: '', signal, limitMs: startMs })
       return {
         state: 'done',
-        detail: outside ? outsideDetail : 'The engine runs with it; swarm locks it again',
+        detail: outside
+          ? outsideDetail
+          : 'Docker is running with the decrypted key; Swarm will encrypt it again',
       }
     },
   }
@@ -81,7 +83,7 @@ export function forceNewSteps(
     async *take(tools, signal) {
       const engine = (each: AbortSignal) => tools.engine(each)
       if (isReady) {
-        // Before, not after: once it leads, swarm locks the key itself, and the machine must not do so with the old one.
+        // Commit first. Once the node is the leader, Swarm encrypts the key, and a rollback must not restore the old one.
         const kept = yield* down.keep(signal)
         if (kept.kind === 'running') {
           isReady = false
@@ -91,23 +93,26 @@ export function forceNewSteps(
       }
       yield* beginNewCluster({ name, engine, ...addresses, autolock: key !== null, outside }, signal)
       leads = true
-      return { state: 'done', detail: `It leads; the others reach it at ${addresses.advertise}` }
+      return { state: 'done', detail: `The node is the leader and advertises ${addresses.advertise}` }
     },
   }
   const list: Step = {
-    title: 'Wait until its nodes and services are listed',
+    title: 'Wait for the node and service lists',
     async *take(tools, signal) {
       const engine = (each: AbortSignal) => tools.engine(each)
       const { others, services, known: told } = yield* untilLeading({ name, engine }, signal)
       const { advertise } = addresses
       const known = standing.nodeAddress === '' || hostOf(advertise) === standing.nodeAddress
       const words = othersInWords(others, { known, expired: outside, join: advertise })
-      yield { detail: 'They are listed', log: [...words, ...oldAddressInWords(name, told, advertise)] }
+      yield {
+        detail: 'Nodes and services are available',
+        log: [...words, ...oldAddressInWords(name, told, advertise)],
+      }
       return { state: 'done', detail: `${services} services, ${others.length} other nodes` }
     },
   }
   const settle: Step = {
-    title: key === null ? 'Leave the machine tidy' : 'Lock the key again',
+    title: key === null ? 'Clean up' : 'Encrypt the node key again',
     always: true,
     async *take(_, signal) {
       const { rootDir, service } = stopping(machine, name)
@@ -117,8 +122,8 @@ export function forceNewSteps(
         isReady = false
       }
       yield* down.close(signal)
-      if (!leads) return { state: 'done', detail: 'As it was before' }
-      return { state: 'done', detail: key === null ? 'Nothing is left there' : 'Swarm did' }
+      if (!leads) return { state: 'done', detail: 'The node is back in its previous state' }
+      return { state: 'done', detail: key === null ? 'Temporary files deleted' : 'Encrypted by Swarm' }
     },
   }
   const steps = key === null && !outside ? [force, list] : [ready, force, list, settle]
@@ -129,12 +134,10 @@ export function forceNewSteps(
     })),
     leftovers: () => down.leftovers,
     closing: {
-      done: () => `${name} leads a new cluster with all it knew`,
+      done: () => `${name} is the leader of a new cluster with its existing swarm state`,
       standing: () => {
-        const before = outside
-          ? `${name} is as it was before`
-          : `${name} is still a manager without a majority`
-        return down.unsettledInWords ?? (leads ? `${name} leads a new cluster` : before)
+        const before = outside ? `${name} is unchanged` : `${name} is still a manager without quorum`
+        return down.unsettledInWords ?? (leads ? `${name} is the leader of a new cluster` : before)
       },
     },
   }
@@ -147,6 +150,6 @@ function stopping(
   machine: RaftMachine | null,
   name: string,
 ): { rootDir: string; service: ReturnType<typeof stoppable> } {
-  if (machine === null) throw new AppError('host.noShell', `Nothing can be run on ${name}.`)
+  if (machine === null) throw new AppError('host.noShell', `Swarmdeck has no shell access to ${name}.`)
   return { rootDir: machine.rootDir, service: stoppable(machine, name) }
 }

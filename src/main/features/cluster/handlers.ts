@@ -1,4 +1,3 @@
-// The swarm as such, read.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -68,8 +67,7 @@ export function swarmHandlers(parts: SwarmParts): Handlers['swarm'] {
   }
 }
 
-/** Whoever holds a token or the key can change everything: through a read-only connection none is given out. */
+/** A join token or unlock key gives full control, so a read-only connection must not reveal them. */
 function guardSecrets({ name, readOnly }: Connection, which: string): void {
-  if (readOnly)
-    throw new AppError('connection.readOnly', `${name} is read-only: ${which} not given out there.`)
+  if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only, so ${which} not available.`)
 }

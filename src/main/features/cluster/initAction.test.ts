@@ -1,4 +1,3 @@
-// Making a swarm on the connected engine: what is sent, what is said before, and where it is refused.
 import { describe, expect, it } from 'vitest'
 import { made, preview, run, texts } from '../../../testing/cluster/swarmActionFixture.ts'
 
@@ -15,8 +14,8 @@ const leaderless = {
 }
 const init = { kind: 'swarm.init', advertiseAddr: '10.0.0.11' } as const
 
-describe('making a swarm', () => {
-  it('sends what docker swarm init would, and is about the new swarm', async () => {
+describe('creating a swarm', () => {
+  it('sends the same request as docker swarm init and targets the new swarm', async () => {
     const on = await made({ state: 'inactive' })
     const accepted = await run(on, {
       ...init,
@@ -43,26 +42,26 @@ describe('making a swarm', () => {
     })
   })
 
-  it('is refused on a manager that waits for a leader, as one that is in a swarm', async () => {
+  it('is rejected on a manager that is waiting for a leader', async () => {
     const on = await made({ intercept: ({ path }) => (path === '/info' ? { body: leaderless } : undefined) })
-    await expect(run(on, init)).rejects.toMatchObject({ message: 'node1 is in a swarm already.' })
+    await expect(run(on, init)).rejects.toMatchObject({ message: 'node1 is already in a swarm.' })
   })
 
-  it.each(['active', 'locked', 'pending'] as const)('is refused on an engine that is %s', async (state) => {
+  it.each(['active', 'locked', 'pending'] as const)('is rejected on a node that is %s', async (state) => {
     const on = await made({ state })
     await expect(run(on, init)).rejects.toMatchObject({ code: 'swarm.already' })
     await expect(preview(on, init)).rejects.toMatchObject({ code: 'swarm.already' })
     expect(on.postsTo('/swarm/init')).toEqual([])
   })
 
-  it('says before what it means, and that live-restore keeps it from being', async () => {
+  it('previews the effects, and is rejected if live-restore is on', async () => {
     const on = await made({ state: 'inactive', containers: 2 })
     const shown = await preview(on, { ...init, autolock: true, defaultAddrPool: ['10.20.0.0/16'] })
     expect(texts(shown)).toEqual([
       'node1 becomes the first manager of a new swarm.',
       'Overlay networks get their addresses from 10.20.0.0/16.',
-      'Its managers are locked whenever their engine starts.',
-      '2 containers that run here go on.',
+      'Managers are locked whenever Docker restarts.',
+      '2 running containers are not affected.',
     ])
     on.liveRestore = true
     await expect(preview(on, init)).rejects.toMatchObject({ code: 'engine.invalid' })

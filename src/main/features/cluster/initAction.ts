@@ -1,4 +1,4 @@
-// Making a swarm with the connected engine as its first manager.
+// Creates a swarm with the connected node as its first manager.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { initSwarm, readStanding } from '../../core/docker/membership.ts'
@@ -8,7 +8,7 @@ import { inOne } from './joinAction.ts'
 
 export type InitAction = ActionOf<'swarm.init'>
 
-/** POST /swarm/init. With autolock, the key is asked for afterwards: it is not part of this. Errors: `swarm.already`. */
+/** Does not return the autolock key, which is requested separately. Throws `swarm.already`. */
 export async function makeSwarm(
   engine: Engine,
   action: InitAction,

@@ -1,4 +1,3 @@
-// Joining a swarm with the connected engine: what is sent, what is refused, and that no machine is left trying.
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { follow, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
@@ -14,7 +13,7 @@ const join: ActionInput = {
 }
 
 describe('joining a swarm', () => {
-  it('is done when the engine says so, as what the token makes of it', async () => {
+  it('joins in the role that the token grants', async () => {
     const on = await made({ state: 'inactive' })
     const accepted = await run(on, join)
     expect(on.postsTo('/swarm/join')[0]?.body).toMatchObject({
@@ -37,7 +36,7 @@ describe('joining a swarm', () => {
       'rpc error: code = Unavailable desc = connection error: desc = "transport: Error while dialing dial tcp 10.0.0.1:2377: connect: connection refused"',
       'docker.unreachable',
     ],
-  ])('is refused with %i %s as %s', async (status, message, code) => {
+  ])('maps %i %s to %s', async (status, message, code) => {
     const on = await made({
       state: 'inactive',
       intercept: ({ path }) => (path === '/swarm/join' ? { status, body: { message } } : undefined),
@@ -46,7 +45,7 @@ describe('joining a swarm', () => {
     expect(on.state).toBe('inactive')
   })
 
-  it('leaves no machine behind that goes on trying after a refusal', async () => {
+  it('rolls back after a failed join', async () => {
     const on = await made({ state: 'inactive' })
     on.intercept = ({ path }) => {
       if (path !== '/swarm/join') return undefined
@@ -58,13 +57,13 @@ describe('joining a swarm', () => {
     expect(on.state).toBe('inactive')
   })
 
-  it.each(['active', 'locked', 'error'] as const)('is refused on an engine that is %s', async (state) => {
+  it.each(['active', 'locked', 'error'] as const)('is rejected on a node that is %s', async (state) => {
     const on = await made({ state })
     await expect(run(on, join)).rejects.toMatchObject({ code: 'swarm.already' })
     await expect(preview(on, join)).rejects.toMatchObject({ code: 'swarm.already' })
   })
 
-  it('is refused with a shortened token, before anything is sent', async () => {
+  it('rejects a masked token before sending anything', async () => {
     const on = await made({ state: 'inactive' })
     const shortened: ActionInput = { ...join, joinToken: 'SWMTKN-1-…' }
     await expect(run(on, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
@@ -72,7 +71,7 @@ describe('joining a swarm', () => {
     expect(on.postsTo('/swarm/join')).toEqual([])
   })
 
-  describe('that takes longer than the engine answers', () => {
+  describe('when Docker continues in the background', () => {
     const goesOn = {
       status: 503,
       body: {
@@ -90,7 +89,7 @@ describe('joining a swarm', () => {
       return { on, accepted: await run(on, join) }
     }
 
-    it('is followed until it is in', async () => {
+    it('waits until the node has joined', async () => {
       const { on, accepted } = await slow()
       setTimeout(() => Object.assign(on, { state: 'active', manager: true }), 100)
       const seen = await follow(on, accepted)
@@ -102,33 +101,33 @@ describe('joining a swarm', () => {
       })
     })
 
-    it('is given up and taken back where no manager answers', async () => {
+    it('times out and rolls back if no manager responds', async () => {
       const { on, accepted } = await slow()
       const began = Date.now()
-      // Only the clock: the requests are real.
+      // Only the clock is faked. The requests are real.
       setTimeout(() => vi.setSystemTime(began + 61_000), 50)
       await expect(follow(on, accepted)).rejects.toMatchObject({
         code: 'docker.unreachable',
         message:
-          'node1 got no answer from 10.0.0.1:2377. The attempt was taken back: the machine is in no swarm.',
+          'node1 got no response from 10.0.0.1:2377. The attempt was rolled back, and the node is not in a swarm.',
       })
       expect(on.state).toBe('inactive')
     })
 
-    it('ends with the engine’s reason where it gives up', async () => {
+    it('fails with the error that Docker reports', async () => {
       const { on, accepted } = await slow()
       Object.assign(on, { state: 'error', error: 'remote CA does not match fingerprint' })
       await expect(follow(on, accepted)).rejects.toMatchObject({ code: 'swarm.tokenRefused' })
       expect(on.state).toBe('inactive')
     })
 
-    it('is taken back when it is stopped', async () => {
+    it('rolls back when stopped', async () => {
       const { on, accepted } = await slow()
       const ending = new AbortController()
       setTimeout(() => ending.abort(), 100)
       expect((await follow(on, accepted, ending.signal)).at(-1)).toMatchObject({
         state: 'stopped',
-        detail: 'Stopped: the machine is in no swarm, as before',
+        detail: 'Stopped; the node did not join the swarm',
       })
       expect(on.state).toBe('inactive')
     })

@@ -1,5 +1,5 @@
-// Joining a swarm with the connected engine. The engine may need longer than it takes to answer; then it is followed,
-// and an attempt that leads nowhere is taken back, so that no machine is left half in.
+// Joins the connected node to a swarm. Docker may keep trying after it responds, so the join is monitored. A
+// failed attempt is rolled back, so that the node is never left partially joined.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -18,15 +18,11 @@ import { pause } from '../../../shared/util/pause.ts'
 
 export type JoinAction = ActionOf<'swarm.join'>
 
-/** How long an engine that goes on by itself is followed; milliseconds. */
 const patienceMs = 60_000
 const lookEveryMs = 1000
 const cleanUpMs = 15_000
 
-/**
- * POST /swarm/join. What is refused leaves the machine as it was.
- * Errors: `swarm.already`, `swarm.tokenRefused`, `docker.unreachable`.
- */
+/** Throws `swarm.already`, `swarm.tokenRefused` or `docker.unreachable`, and leaves the node unchanged. */
 export async function joinWith(
   engine: Engine,
   action: JoinAction,
@@ -56,14 +52,13 @@ export async function joinWith(
   }
 }
 
-/** Why an engine can neither join nor make a swarm. */
 export function inOne({ name, state, manager, managers }: Standing): AppError {
-  if (state !== 'pending' || manager) return new AppError('swarm.already', `${name} is in a swarm already.`)
+  if (state !== 'pending' || manager) return new AppError('swarm.already', `${name} is already in a swarm.`)
   const at = managers.map(({ address }) => address).filter((address) => address !== '')
   return new AppError(
     'swarm.already',
     `${name} is still trying to join ${at.length === 0 ? 'a swarm' : `the swarm at ${at.join(', ')}`}.`,
-    { hint: 'Wait for it, or let it leave to give that up.' },
+    { hint: 'Wait for the join to finish, or leave the swarm to cancel it.' },
   )
 }
 
@@ -75,21 +70,23 @@ type Look =
   | { readonly kind: 'out'; readonly error: AppError }
   | { readonly kind: 'waiting'; readonly detail: string }
 
-const trying = 'The engine goes on trying by itself'
+const trying = 'Docker is still trying to join'
 
-/** @param late it has been tried for long enough */
 function judge(standing: Standing, managers: readonly string[], late: boolean): Look {
   const { state, nodeId, name, error } = standing
   if (state === 'active' && nodeId !== null) return { kind: 'in', detail: memberInWords(standing) }
   if (state !== 'pending') {
-    return { kind: 'out', error: joinError(error || 'the engine gave up without a reason', managers) }
+    return {
+      kind: 'out',
+      error: joinError(error || 'Docker stopped trying without giving a reason', managers),
+    }
   }
-  if (!late) return { kind: 'waiting', detail: error === '' ? trying : `The engine says: ${error}` }
+  if (!late) return { kind: 'waiting', detail: error === '' ? trying : `Docker reports: ${error}` }
   if (error !== '') return { kind: 'out', error: notJoined(standing, patienceMs) }
   return {
     kind: 'out',
-    error: new AppError('docker.unreachable', `${name} got no answer from ${managers.join(', ')}.`, {
-      hint: 'Check the address, and that 2377/tcp is open there for this machine.',
+    error: new AppError('docker.unreachable', `${name} got no response from ${managers.join(', ')}.`, {
+      hint: 'Check the address, and that this node can reach it on port 2377/tcp.',
     }),
   }
 }
@@ -116,9 +113,9 @@ export async function* untilJoined(
       look = judge(await readStanding(engine, signal), managers, late)
     } catch (error) {
       if (signal.aborted) break
-      // The link is away: the engine goes on all the same.
+      // Docker keeps trying even while the connection is down.
       if (late) throw error
-      look = { kind: 'waiting', detail: 'The engine cannot be asked at the moment' }
+      look = { kind: 'waiting', detail: 'Docker is not responding' }
     }
     if (look.kind === 'out') throw (await takeBack(engine)) ? tookBack(look.error) : look.error
     yield sighting(look.kind === 'in' ? 'converged' : 'running', look.detail)
@@ -128,12 +125,12 @@ export async function* untilJoined(
   yield sighting(
     'stopped',
     (await takeBack(engine))
-      ? 'Stopped: the machine is in no swarm, as before'
-      : 'Stopped; the engine may go on trying',
+      ? 'Stopped; the node did not join the swarm'
+      : 'Stopped; Docker may still be trying to join',
   )
 }
 
-/** A machine that was in no swarm is in none again, where it can be told so. @returns whether it is */
+/** Cancels a pending join. Returns true if the node is now outside any swarm. */
 async function takeBack(engine: Engine | null): Promise<boolean> {
   if (engine === null) return false
   const signal = AbortSignal.timeout(cleanUpMs)
@@ -149,6 +146,6 @@ async function takeBack(engine: Engine | null): Promise<boolean> {
 
 function tookBack(error: AppError): unknown {
   const { code, message, hint, details } = error
-  const told = `${message} The attempt was taken back: the machine is in no swarm.`
+  const told = `${message} The attempt was rolled back, and the node is not in a swarm.`
   return withoutSecrets(new AppError(code, told, { hint, ...(details === undefined ? {} : { details }) }))
 }

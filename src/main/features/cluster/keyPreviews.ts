@@ -1,4 +1,4 @@
-// What autolock and the rotation of keys, tokens and the root CA would do.
+// Previews for changing autolock and for rotating the unlock key, join tokens and root CA.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readCaRotation } from '../../core/state/caRotation.ts'
@@ -12,7 +12,6 @@ import type { ClusterTools } from './tools.ts'
 
 type Keys = Pick<ClusterTools, 'unlockKeys'>
 
-/** GET /swarm; GET /nodes where it is turned off. */
 export async function autolockPreview(
   engine: Engine,
   { on, keepKey }: AutolockAction,
@@ -29,7 +28,7 @@ export async function autolockPreview(
     typedName: null,
   }
   if (same) {
-    const consequences = [consequence('idle', 'Nothing changes.', `Autolock is ${state} already.`)]
+    const consequences = [consequence('idle', 'Nothing changes.', `Autolock is already ${state}.`)]
     return { ...common, consequences, destructive: false, note: null }
   }
   const isKept = unlockKeys.kept(swarm.ID) !== null
@@ -40,27 +39,27 @@ export async function autolockPreview(
       ? [
           consequence(
             'warn',
-            'A manager whose engine restarts stays locked until someone unlocks it.',
-            'Reboots and upgrades too. Locked, it does not count for the quorum.',
+            'After Docker restarts, a manager stays locked until someone unlocks it.',
+            'This includes reboots and upgrades. A locked manager does not count toward quorum.',
           ),
-          consequence('ok', 'The managers’ keys lie encrypted on their disks.'),
+          consequence('ok', 'The managers’ keys are encrypted on disk.'),
           keepKey
             ? consequence(
                 'hold',
-                'Swarmdeck keeps the unlock key.',
-                'It can be shown at any time while a manager is unlocked.',
+                'Swarmdeck saves the unlock key.',
+                'You can view it at any time while a manager is unlocked.',
               )
             : consequence(
                 'hold',
-                'The unlock key can be shown once it is on.',
-                'Without it a restarted manager cannot be opened by anyone.',
+                'You can view the unlock key once autolock is on.',
+                'Without the key, a restarted manager cannot be unlocked.',
               ),
           ...(isKept
             ? [
                 consequence(
                   'warn',
-                  'The new key takes the place of the one that Swarmdeck still keeps.',
-                  'That one stays beside it as long as a manager is away.',
+                  'The new key replaces the one saved in Swarmdeck.',
+                  'The old key is also kept while any manager is unreachable.',
                 ),
               ]
             : []),
@@ -68,10 +67,10 @@ export async function autolockPreview(
       : [
           consequence(
             'warn',
-            'The managers’ keys lie open on their disks.',
-            'Whoever reads a disk reads the swarm’s secrets.',
+            'The managers’ keys are stored unencrypted on disk.',
+            'Anyone who can read a manager’s disk can read the swarm’s secrets.',
           ),
-          consequence('ok', 'A manager whose engine restarts is back by itself.'),
+          consequence('ok', 'Managers rejoin automatically after Docker restarts.'),
           ...offKey(isKept, away),
         ],
     destructive: false,
@@ -79,7 +78,6 @@ export async function autolockPreview(
   }
 }
 
-/** What becomes of the key when autolock is turned off. @param away managers that do not answer */
 function offKey(isKept: boolean, away: readonly string[]): Consequence[] {
   if (away.length > 0) {
     return [
@@ -87,8 +85,8 @@ function offKey(isKept: boolean, away: readonly string[]): Consequence[] {
         'warn',
         `${stillNeedKey(away)}.`,
         isKept
-          ? 'Swarmdeck goes on keeping it.'
-          : 'Show it and put it in a safe place before: once autolock is off, nobody tells it any more.',
+          ? 'The key remains saved in Swarmdeck.'
+          : 'View the key and store it somewhere safe first. You cannot retrieve it once autolock is off.',
       ),
     ]
   }
@@ -96,13 +94,13 @@ function offKey(isKept: boolean, away: readonly string[]): Consequence[] {
   return [
     consequence(
       'hold',
-      'Swarmdeck forgets the unlock key.',
-      'Every manager answers, so none needs it any more. Backups that only it opens keep it.',
+      'Swarmdeck deletes the saved unlock key.',
+      'All managers are reachable, so none still needs it. Backups that require this key keep their copy.',
     ),
   ]
 }
 
-/** GET /swarm, GET /nodes. Errors: `engine.conflict` where autolock is off. */
+/** Throws `engine.conflict` if autolock is off. */
 export async function unlockKeyPreview(
   engine: Engine,
   { unlockKeys }: Keys,
@@ -118,25 +116,25 @@ export async function unlockKeyPreview(
     consequences: [
       consequence(
         'hold',
-        'The key so far opens no manager that is up now.',
-        'Each of them takes the new one.',
+        'The old key stops working on all running managers.',
+        'They switch to the new key.',
       ),
       away.length === 0
-        ? consequence('ok', 'Every manager answers, so all take the new key at once.')
+        ? consequence('ok', 'All managers are reachable, so they get the new key immediately.')
         : consequence(
             'warn',
             `${stillNeedKey(away)}.`,
             isKept
-              ? 'Swarmdeck goes on keeping it, and tries it too when it unlocks a manager.'
-              : 'Put it in a safe place before; only once back and unlocked do they take the new one.',
+              ? 'Swarmdeck keeps the old key and also tries it when unlocking a manager.'
+              : 'Store the old key somewhere safe first. A manager gets the new key only after it is back online and unlocked.',
           ),
       isKept
         ? consequence(
             'hold',
-            'Swarmdeck keeps the new key in the place of the old one.',
-            'Backups that only the old one opens keep it.',
+            'Swarmdeck replaces the saved key with the new one.',
+            'Backups that require the old key keep their copy.',
           )
-        : consequence('hold', 'The new key can be shown afterwards.'),
+        : consequence('hold', 'You can view the new key afterward.'),
     ],
     confirm: 'Rotate unlock key',
     destructive: false,
@@ -145,7 +143,7 @@ export async function unlockKeyPreview(
   }
 }
 
-/** GET /swarm, to tell whether this manager can be asked at all. */
+/** Reads the swarm only to verify that the node is a working manager. */
 export async function tokenPreview(
   engine: Engine,
   { role }: RotateTokenAction,
@@ -153,14 +151,14 @@ export async function tokenPreview(
 ): Promise<PreviewBody> {
   await readSwarm(engine, signal)
   return {
-    title: `Rotate the join token of ${role}s?`,
+    title: `Rotate the ${role} join token?`,
     intro: '',
     consequences: [
-      consequence('ok', 'Nodes in the swarm stay in it.', 'They need no token any more.'),
+      consequence('ok', 'Existing nodes are not affected.', 'A token is needed only to join.'),
       consequence(
         'warn',
         `The old ${role} token stops working.`,
-        'Scripts, templates and set-ups under way that hold it fail until they get the new one.',
+        'Scripts, templates and running setups that use it fail until they get the new token.',
       ),
     ],
     confirm: 'Rotate token',
@@ -170,7 +168,6 @@ export async function tokenPreview(
   }
 }
 
-/** GET /swarm, GET /nodes. */
 export async function caPreview(engine: Engine, signal: AbortSignal): Promise<PreviewBody> {
   const { nodes, rotating } = await readCaRotation(engine, signal)
   const away = nodes.filter(({ ready }) => !ready).map(({ hostname }) => hostname)
@@ -181,7 +178,7 @@ export async function caPreview(engine: Engine, signal: AbortSignal): Promise<Pr
       : [
           consequence(
             'warn',
-            `${listed(away)} ${isOne ? 'is' : 'are'} not ready and ${isOne ? 'holds' : 'hold'} it up.`,
+            `${listed(away)} ${isOne ? 'is' : 'are'} not ready and ${isOne ? 'blocks' : 'block'} the rotation.`,
             `The old root stays trusted until ${isOne ? 'it is' : 'they are'} back or removed.`,
           ),
         ]
@@ -191,17 +188,17 @@ export async function caPreview(engine: Engine, signal: AbortSignal): Promise<Pr
     consequences: [
       consequence(
         'hold',
-        `${counted(nodes.length, 'node')} ${nodes.length === 1 ? 'gets' : 'get'} a certificate of a new root.`,
-        'The managers do it by themselves, in seconds to minutes. Tasks go on.',
+        `${counted(nodes.length, 'node')} ${nodes.length === 1 ? 'gets' : 'get'} a certificate from a new root CA.`,
+        'This happens automatically and takes seconds to minutes. Tasks keep running.',
       ),
       ...(rotating
-        ? [consequence('warn', 'A rotation is under way already.', 'It is given up for this one.')]
+        ? [consequence('warn', 'A rotation is already in progress.', 'This one replaces it.')]
         : []),
       ...more,
       consequence(
         'warn',
-        'Both join tokens change once it is done.',
-        'They name the root. Scripts and set-ups under way that hold one fail then.',
+        'Both join tokens change when the rotation finishes.',
+        'Tokens are tied to the root CA. Scripts and running setups that use the old ones will fail.',
       ),
     ],
     confirm: 'Rotate CA',

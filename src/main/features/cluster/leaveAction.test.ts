@@ -1,4 +1,3 @@
-// Leaving a swarm with the connected engine: what is lost by it, what it asks for, and which keys are forgotten.
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -9,7 +8,6 @@ import { managerNode, workerNode } from '../../../testing/engine/swarmObjects.ts
 
 afterEach(() => void vi.useRealTimers())
 
-/** The swarms whose key is forgotten. */
 function forgetting() {
   const forgotten: string[] = []
   return { forgotten, unlockKeys: keysWith({ retire: async (id) => void forgotten.push(id) }) }
@@ -18,19 +16,19 @@ function forgetting() {
 describe('leaving a swarm', () => {
   const leave = (force = false): ActionInput => ({ kind: 'swarm.leave', force })
 
-  it('is plain for a worker', async () => {
+  it('needs no force for a worker', async () => {
     const on = await made({ manager: false, containers: 2 })
     expect(texts(await preview(on, leave()))).toEqual([
-      'The managers list it as down until it is removed there.',
-      '2 tasks stop here.',
+      'The swarm lists the node as down until you remove it.',
+      '2 tasks stop on this node.',
       'Images and volumes stay on node1.',
     ])
     const accepted = await run(on, leave())
     expect(on.postsTo('/swarm/leave')[0]?.query.has('force')).toBe(false)
-    expect(accepted.follow).toMatchObject({ detail: expect.stringContaining('until it is removed there') })
+    expect(accepted.follow).toMatchObject({ detail: expect.stringContaining('until you remove it') })
   })
 
-  it('of the last manager needs force, names what is lost, and asks for the name', async () => {
+  it('requires force and the cluster name for the last manager, and lists what is lost', async () => {
     const on = await made({ nodes: [managerNode('node1'), workerNode('node2')], secrets: 3 })
     const { forgotten, unlockKeys } = forgetting()
     await expect(run(on, leave(), { unlockKeys })).rejects.toMatchObject({
@@ -40,13 +38,13 @@ describe('leaving a swarm', () => {
     expect(on.postsTo('/swarm/leave')).toEqual([])
     const picture = async (): Promise<ClusterState> => sampleState({ services: [sampleService()] })
     const shown = await preview(on, leave(true), { unlockKeys, picture })
-    expect(shown).toMatchObject({ title: 'End the swarm?', typedName: 'prod', destructive: true })
+    expect(shown).toMatchObject({ title: 'Delete the swarm?', typedName: 'prod', destructive: true })
     expect(texts(shown)).toEqual([
-      'The swarm ends.',
-      '1 service is gone.',
-      '3 secrets are gone.',
+      'The swarm is deleted.',
+      '1 service is deleted.',
+      '3 secrets are deleted.',
       '1 worker stays in a swarm without managers.',
-      'No task runs here.',
+      'No tasks are running on this node.',
       'Images and volumes stay on node1.',
     ])
     await run(on, leave(true), { unlockKeys })
@@ -54,7 +52,7 @@ describe('leaving a swarm', () => {
     expect(forgotten).toEqual(['swarm1'])
   })
 
-  it('of the last manager of a restored copy leaves the key to the swarm that another connection leads to', async () => {
+  it('keeps the key if another connection points to a swarm with the same ID', async () => {
     const on = await made({ nodes: [managerNode('node1')] })
     const elsewhere = (swarmId: string) => (swarmId === 'swarm1' ? [{ name: 'prod', engine: null }] : [])
     const { forgotten, unlockKeys } = forgetting()
@@ -63,19 +61,19 @@ describe('leaving a swarm', () => {
     expect(forgotten).toEqual([])
   })
 
-  it('of the last manager ends it also where a node was promoted that is down and never became one', async () => {
+  it('does not count a node that was promoted while down as a manager', async () => {
     const promoted = { ...managerNode('node2', false), ManagerStatus: null }
     const on = await made({ nodes: [managerNode('node1'), promoted] })
     await expect(run(on, leave())).rejects.toMatchObject({ code: 'swarm.lastManager' })
     const shown = await preview(on, leave(true), { picture: async () => sampleState({}) })
     expect(shown).toMatchObject({
-      title: 'End the swarm?',
+      title: 'Delete the swarm?',
       typedName: 'prod',
       note: 'Cannot be undone, except from a backup.',
     })
   })
 
-  it('of a manager that the quorum needs says so, and goes on by force', async () => {
+  it('warns about losing quorum and proceeds with force', async () => {
     const on = await made({
       nodes: [managerNode('node1'), managerNode('node2'), managerNode('node3', false)],
     })
@@ -85,17 +83,17 @@ describe('leaving a swarm', () => {
       details: { left: 1, managers: 3, needed: 2 },
     })
     const shown = await preview(on, leave(true), { unlockKeys })
-    expect(texts(shown)[0]).toBe('The swarm loses its quorum.')
+    expect(texts(shown)[0]).toBe('The swarm loses quorum.')
     expect(shown).toMatchObject({
       typedName: 'prod',
-      note: 'It can join again only once the swarm has its quorum back.',
+      note: 'The node can rejoin only after quorum is restored.',
     })
-    // A script's force says it all.
+    // REST callers need only `force`.
     await run(on, leave(true), { unlockKeys })
     expect(forgotten).toEqual([])
   })
 
-  it('of a manager that can be spared asks to demote it first', async () => {
+  it('suggests demoting first if quorum survives', async () => {
     const on = await made({ nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)) })
     await expect(preview(on, leave())).rejects.toMatchObject({
       code: 'swarm.quorumAtRisk',
@@ -105,21 +103,21 @@ describe('leaving a swarm', () => {
     expect(shown.typedName).toBeNull()
     expect(shown.consequences[0]).toMatchObject({
       tone: 'warn',
-      detail: expect.stringContaining('Demoted first'),
+      detail: expect.stringContaining('Demote it first'),
     })
   })
 
-  it('of a locked manager cannot tell what is lost, and needs force', async () => {
+  it('requires force for a locked manager, because the impact is unknown', async () => {
     const on = await made({ state: 'locked' })
     await expect(run(on, leave())).rejects.toMatchObject({ code: 'swarm.locked' })
     const shown = await preview(on, leave(true))
-    expect(texts(shown)[0]).toBe('What only node1 holds of the swarm is lost.')
+    expect(texts(shown)[0]).toBe('Any swarm state that only node1 has is lost.')
     expect(shown.typedName).toBe('prod')
     await run(on, leave(true))
     expect(on.state).toBe('inactive')
   })
 
-  it('of a manager that nobody leads needs force too', async () => {
+  it('requires force if the swarm has no leader', async () => {
     const nobody = {
       status: 500,
       body: { message: 'rpc error: code = Unknown desc = The swarm does not have a leader.' },
@@ -133,7 +131,7 @@ describe('leaving a swarm', () => {
     ['the last manager', 'active', ['node1']],
     ['one of two managers', 'active', ['node1', 'node2']],
     ['a locked manager, which may be the last', 'locked', ['node1']],
-  ] as const)('of %s from a screen needs the name typed, whatever it has asked', async (_, state, ids) => {
+  ] as const)('requires the typed name in the UI for %s', async (_, state, ids) => {
     const on = await made({ state, nodes: ids.map((id) => managerNode(id)) })
     const atScreen = (typedName?: string): Promise<Accepted> =>
       run(
@@ -149,7 +147,7 @@ describe('leaving a swarm', () => {
     expect(on.state).toBe('inactive')
   })
 
-  it('of a manager that answers nothing but waits for a leader says how it can leave', async () => {
+  it('explains how to leave if the manager hangs waiting for a leader', async () => {
     const on = await made({ nodes: [managerNode('node1')] })
     let answer: () => void = () => {}
     on.intercept = ({ path }) =>
@@ -161,7 +159,7 @@ describe('leaving a swarm', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const leaving = expect(run(on, leave(true))).rejects.toMatchObject({
       code: 'timeout',
-      hint: expect.stringContaining('restart the engine there'),
+      hint: expect.stringContaining('restart Docker on this node'),
     })
     await vi.waitFor(() => expect(on.postsTo('/swarm/leave')).toHaveLength(1), 20_000)
     await vi.advanceTimersByTimeAsync(25_000)
@@ -169,14 +167,14 @@ describe('leaving a swarm', () => {
     answer()
   })
 
-  it('gives up a join that goes nowhere', async () => {
+  it('cancels a pending join', async () => {
     const on = await made({ state: 'pending', manager: false })
-    expect(texts(await preview(on, leave()))[0]).toBe('node1 gives up joining.')
+    expect(texts(await preview(on, leave()))[0]).toBe('node1 stops trying to join.')
     await run(on, leave())
     expect(on.state).toBe('inactive')
   })
 
-  it('is nothing for a machine in no swarm', async () => {
+  it('is rejected if the node is not in a swarm', async () => {
     const on = await made({ state: 'inactive' })
     await expect(run(on, leave())).rejects.toMatchObject({ code: 'swarm.none' })
     await expect(preview(on, leave(true))).rejects.toMatchObject({ code: 'swarm.none' })

@@ -1,4 +1,4 @@
-// Taking the connected engine out of its swarm. Managers are guarded: what ends the swarm or its quorum needs force.
+// Makes the connected node leave its swarm. A manager needs `force`, since it may take the quorum or swarm with it.
 import { majority } from '../../../shared/swarm/majority.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
@@ -10,18 +10,16 @@ import type { Accepted } from '../../core/actions/accepted.ts'
 import { answers, forcible } from '../nodes/index.ts'
 import type { ClusterTools } from './tools.ts'
 
-/** Leaving takes an engine a second or two; milliseconds. */
+/** Leaving normally takes a second or two. */
 const leaveMs = 25_000
 
 export type LeaveAction = ActionOf<'swarm.leave'>
 
-/** What the swarm has left once a manager has gone. */
 export type Loss =
-  /** No manager to lose. */
   | { readonly kind: 'worker' }
-  /** It ends the swarm. */
+  /** The last manager leaves, which deletes the swarm. */
   | { readonly kind: 'swarm'; readonly workers: number }
-  /** `left` of `managers` answer then, and `needed` are needed; without quorum nothing can be changed. */
+  /** Afterward, `left` of `managers` are reachable, and quorum requires `needed`. */
   | {
       readonly kind: 'manager'
       readonly quorum: boolean
@@ -29,17 +27,15 @@ export type Loss =
       readonly managers: number
       readonly needed: number
     }
-  /** It cannot be told: the manager is locked, or nobody leads. */
+  /** The manager is locked or the swarm has no leader. */
   | { readonly kind: 'unknown' }
 
-/** Whether too few managers answer afterwards to decide anything. */
 export const losesQuorum = (loss: Loss): boolean => loss.kind === 'manager' && !loss.quorum
 
-/** Whether a screen asks for the name: the swarm ends, may end for all that can be told, or loses its quorum. */
 export const wantsName = (loss: Loss): boolean =>
   loss.kind === 'swarm' || loss.kind === 'unknown' || losesQuorum(loss)
 
-/** Managers that leave without being demoted stay in the count. GET /nodes on a manager. */
+/** A manager that leaves without being demoted still counts toward the total. */
 export async function lossOf(engine: Engine, standing: Standing, signal: AbortSignal): Promise<Loss> {
   if (standing.state === 'locked') return { kind: 'unknown' }
   if (!standing.manager) return { kind: 'worker' }
@@ -52,7 +48,7 @@ export async function lossOf(engine: Engine, standing: Standing, signal: AbortSi
 }
 
 export function lossAmong(nodes: readonly SwarmNode[], leaving: string | null): Loss {
-  // Not by its role: one that was promoted while it was down has that, and decides nothing.
+  // Do not filter by role. A node promoted while down has the manager role but is not a Raft member.
   const managers = nodes.filter(({ manager }) => manager !== null)
   const others = managers.filter(({ id }) => id !== leaving)
   if (others.length === 0) return { kind: 'swarm', workers: nodes.length - managers.length }
@@ -62,9 +58,8 @@ export function lossAmong(nodes: readonly SwarmNode[], leaving: string | null): 
 }
 
 /**
- * POST /swarm/leave. The swarm goes on listing the node, as down.
- * Errors: `swarm.none`, and without `force` `swarm.lastManager`, `swarm.quorumAtRisk`, `swarm.locked`; from a screen
- * `input.invalid` where the swarm may end or loses its quorum and the name was not typed.
+ * The swarm keeps listing the node as down. Throws `swarm.none`, and without `force`, `swarm.lastManager`,
+ * `swarm.quorumAtRisk` or `swarm.locked`. UI callers get `input.invalid` if a required name was not typed.
  */
 export async function leaveWith(
   engine: Engine,
@@ -81,11 +76,11 @@ export async function leaveWith(
   if (standing.state === 'inactive') throw inNone(standing)
   const loss = await lossOf(engine, standing, signal)
   if (!action.force) guard(standing, loss)
-  // A script has no dialog: its `force` says it all. What a screen was shown may have changed since.
+  // For REST callers, `force` is enough. For the UI, check again, since the impact may differ from the preview.
   if (wantsName(loss) && caller.via !== 'rest') guardName(standing, loss, action, connection.name)
   await leaveInTime(engine, action.force, standing, signal)
   const { swarmId } = standing
-  // What ended may be a restored copy: the swarm it was made from bears the same id, and needs its key.
+  // This may be a restored copy. The original swarm has the same ID and still needs the key.
   const isOver = loss.kind === 'swarm' && swarmId !== null && elsewhere(swarmId).length === 0
   if (isOver) await unlockKeys.retire(swarmId)
   return {
@@ -97,7 +92,7 @@ export async function leaveWith(
   }
 }
 
-/** A manager that was unlocked and finds no leader takes no other request before it has one. */
+/** A newly unlocked manager blocks all other requests until it finds a leader. */
 async function leaveInTime(
   engine: Engine,
   force: boolean,
@@ -110,8 +105,8 @@ async function leaveInTime(
     await leaveSwarm(engine, { force }, AbortSignal.any([signal, late.signal]))
   } catch (error) {
     if (!late.signal.aborted || signal.aborted) throw error
-    throw new AppError('timeout', `${name} does not answer: it waits for its swarm to have a leader.`, {
-      hint: 'Bring its other managers back. Or restart the engine there; it can leave before it is unlocked.',
+    throw new AppError('timeout', `${name} is not responding because it is waiting for a swarm leader.`, {
+      hint: 'Bring the other managers back online. Or restart Docker on this node and leave before unlocking it.',
       cause: error,
     })
   } finally {
@@ -125,63 +120,67 @@ export const inNone = ({ name }: Standing): AppError =>
 function guardName({ name }: Standing, loss: Loss, { typedName }: LeaveAction, wanted: string): void {
   if (typedName?.trim() === wanted) return
   const cost = losesQuorum(loss)
-    ? `The swarm loses its quorum without ${name}`
-    : `The swarm may end with ${name}`
-  throw new AppError('input.invalid', `${cost}: the name has to be typed first.`, {
+    ? `The swarm loses quorum without ${name}`
+    : `The swarm may be deleted if ${name} leaves`
+  throw new AppError('input.invalid', `${cost}, so you must type the cluster name to confirm.`, {
     field: 'typedName',
     hint: `Type ${wanted} to confirm.`,
   })
 }
 
-/** Throws what keeps it from leaving without force. */
+/** Throws if leaving requires `force`. */
 export function guard({ name, state }: Standing, loss: Loss): void {
   switch (loss.kind) {
     case 'worker':
       return
     case 'swarm':
-      throw new AppError('swarm.lastManager', `${name} is the last manager: with it the swarm ends.`, {
-        details: { ...forcible, workers: loss.workers },
-        hint: 'Its services, secrets and networks end with it. Force it only if that is what you want.',
-      })
+      throw new AppError(
+        'swarm.lastManager',
+        `${name} is the last manager. If it leaves, the swarm is deleted.`,
+        {
+          details: { ...forcible, workers: loss.workers },
+          hint: 'All services, secrets and networks would be lost. Use force only if you intend that.',
+        },
+      )
     case 'manager': {
       const { quorum, left, managers, needed } = loss
       throw new AppError(
         'swarm.quorumAtRisk',
         quorum
-          ? `${name} is a manager: it would stay in the count of ${managers} as one that is down.`
-          : `${name} is a manager: without it ${left} of ${managers} answer, and ${needed} are needed.`,
+          ? `${name} is a manager. After leaving, it would still count as one of ${managers} managers, but offline.`
+          : `${name} is a manager. Without it, ${left} of ${managers} managers are reachable, and quorum requires ${needed}.`,
         {
           details: { ...forcible, left, managers, needed },
           hint: quorum
-            ? 'Demote it first, then let it leave as a worker; or force it.'
-            : 'Bring managers back or add one, then demote it; or force it, if losing the quorum is what you want.',
+            ? 'Demote it first so that it leaves as a worker, or use force.'
+            : 'Add a manager or bring one back online, then demote this one. Use force only if you accept losing quorum.',
         },
       )
     }
     case 'unknown':
       if (state === 'locked') {
         throw new AppError('swarm.locked', `The swarm on ${name} is locked.`, {
-          hint: 'Unlock it first; or force it to leave, and lose what only it holds.',
+          hint: 'Unlock it first, or force it to leave and lose any swarm state that only this node has.',
           details: forcible,
         })
       }
-      throw new AppError('swarm.quorumAtRisk', `${name} is a manager of a swarm that nobody leads.`, {
-        hint: 'Bring its managers back first; or force it to leave, and lose what only it holds.',
+      throw new AppError('swarm.quorumAtRisk', `${name} is a manager of a swarm that has no leader.`, {
+        hint: 'Bring the other managers back online first, or force it to leave and lose any swarm state that only this node has.',
         details: forcible,
       })
   }
 }
 
 function leftInWords({ name, state, manager }: Standing, loss: Loss): string {
-  if (state === 'pending' && !manager) return `${name} gave up joining and is in no swarm`
+  if (state === 'pending' && !manager) return `${name} stopped joining and is not in a swarm`
   switch (loss.kind) {
     case 'swarm':
-      return `${name} left: the swarm has ended`
+      return `${name} left, and the swarm was deleted`
     case 'manager':
-      return `${name} left; the other managers count it as one that is down until it is demoted and removed there`
+      return `${name} left; it counts as an offline manager until you demote and remove it`
     case 'worker':
     case 'unknown':
-      return `${name} left; its managers list it as down until it is removed there`
+      return `${name} left; the swarm lists it as down until you remove it`
     default:
       return assertNever(loss)
   }

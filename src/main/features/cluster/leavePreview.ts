@@ -1,4 +1,4 @@
-// What leaving its swarm would cost: the tasks of this machine, the quorum, or the swarm itself.
+// Previews how leaving affects the node's tasks, the quorum and the swarm.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,10 +12,7 @@ import { liveTasks } from '../services/index.ts'
 import { guard, inNone, losesQuorum, lossOf, wantsName, type LeaveAction, type Loss } from './leaveAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
-/**
- * GET /info; on a manager GET /nodes, /secrets, /configs; GET /containers/json. A worker, a locked manager and one that
- * nobody leads tell less. Errors: as the action itself.
- */
+/** Less detail is available on a worker, a locked manager or without a leader. Throws as the action does. */
 export async function leavePreview(
   engine: Engine,
   picture: () => Promise<ClusterState>,
@@ -29,14 +26,14 @@ export async function leavePreview(
   if (!action.force) guard(standing, loss)
   const ends = loss.kind === 'swarm'
   return {
-    title: ends ? 'End the swarm?' : `Take ${standing.name} out of its swarm?`,
+    title: ends ? 'Delete the swarm?' : `Remove ${standing.name} from its swarm?`,
     intro: '',
     consequences: [
       ...(await costOf(engine, picture, standing, loss, signal)),
       ...(await tasksHere(engine, ends, signal)),
       consequence('ok', `Images and volumes stay on ${standing.name}.`),
     ],
-    confirm: ends ? 'Leave and end swarm' : 'Leave swarm',
+    confirm: ends ? 'Leave and delete swarm' : 'Leave swarm',
     destructive: standing.state !== 'pending' || standing.manager,
     typedName: wantsName(loss) ? connection.name : null,
     note: wayBack(loss),
@@ -46,8 +43,8 @@ export async function leavePreview(
 function wayBack(loss: Loss): string {
   if (loss.kind === 'swarm') return 'Cannot be undone, except from a backup.'
   return losesQuorum(loss)
-    ? 'It can join again only once the swarm has its quorum back.'
-    : 'It can join again with a join token, as another node.'
+    ? 'The node can rejoin only after quorum is restored.'
+    : 'It can rejoin as a new node with a join token.'
 }
 
 async function costOf(
@@ -60,12 +57,12 @@ async function costOf(
   switch (loss.kind) {
     case 'worker':
       return state === 'pending'
-        ? [consequence('ok', `${name} gives up joining.`)]
+        ? [consequence('ok', `${name} stops trying to join.`)]
         : [
             consequence(
               'hold',
-              'The managers list it as down until it is removed there.',
-              managers.length === 0 ? '' : `They are ${listed(managers.map(({ address }) => address))}.`,
+              'The swarm lists the node as down until you remove it.',
+              managers.length === 0 ? '' : `Managers: ${listed(managers.map(({ address }) => address))}.`,
             ),
           ]
     case 'manager':
@@ -74,18 +71,18 @@ async function costOf(
           ? consequence(
               'warn',
               `${name} still counts as one of ${loss.managers} managers, but offline.`,
-              `${loss.left} answer then and ${loss.needed} are needed. Demoted first, it leaves as a worker and is not counted.`,
+              `That leaves ${loss.left} reachable, and quorum requires ${loss.needed}. Demote it first so that it no longer counts.`,
             )
           : consequence(
               'bad',
-              'The swarm loses its quorum.',
-              `${loss.left} of ${loss.managers} managers answer then, and ${loss.needed} are needed: nothing can be changed any more. Demote it first, or add a manager.`,
+              'The swarm loses quorum.',
+              `That leaves ${loss.left} of ${loss.managers} managers reachable, and quorum requires ${loss.needed}, so nothing can be changed. Demote it first, or add a manager.`,
             ),
-        consequence('hold', 'The managers list it as down until it is demoted and removed there.'),
+        consequence('hold', 'The swarm lists the node as down until you demote and remove it.'),
       ]
     case 'swarm':
       return [
-        consequence('bad', 'The swarm ends.', `${name} is its last manager.`),
+        consequence('bad', 'The swarm is deleted.', `${name} is its last manager.`),
         ...(await contents(engine, picture, signal)),
         ...(loss.workers === 0
           ? []
@@ -93,7 +90,7 @@ async function costOf(
               consequence(
                 'warn',
                 `${counted(loss.workers, 'worker')} ${loss.workers === 1 ? 'stays' : 'stay'} in a swarm without managers.`,
-                'Each has to leave it on its own: docker swarm leave.',
+                'Run docker swarm leave on each worker.',
               ),
             ]),
       ]
@@ -101,10 +98,10 @@ async function costOf(
       return [
         consequence(
           'bad',
-          `What only ${name} holds of the swarm is lost.`,
+          `Any swarm state that only ${name} has is lost.`,
           state === 'locked'
-            ? 'It is locked, so the others cannot be asked. If it is the last manager, the swarm ends.'
-            : 'Nobody leads the swarm, so the others cannot be asked. If too few managers are left, the swarm ends.',
+            ? 'The node is locked, so the other managers cannot be checked. If it is the last manager, the swarm is deleted.'
+            : 'The swarm has no leader, so the other managers cannot be checked. If too few remain, the swarm is lost.',
         ),
       ]
     default:
@@ -112,7 +109,6 @@ async function costOf(
   }
 }
 
-/** What the swarm's end takes away. */
 async function contents(
   engine: Engine,
   picture: () => Promise<ClusterState>,
@@ -137,8 +133,8 @@ async function contents(
       : [
           consequence(
             'bad',
-            `${counted(services, 'service')} ${services === 1 ? 'is' : 'are'} gone.`,
-            `${counted(tasks, 'task')} on all nodes; their definitions are nowhere else.`,
+            `${counted(services, 'service')} ${services === 1 ? 'is' : 'are'} deleted.`,
+            `${counted(tasks, 'task')} across all nodes. The service definitions exist only in the swarm.`,
           ),
         ]),
     ...(kept.length === 0
@@ -146,24 +142,24 @@ async function contents(
       : [
           consequence(
             'bad',
-            `${listed(kept)} ${secrets + configs + networks === 1 ? 'is' : 'are'} gone.`,
-            secrets === 0 ? '' : 'A secret cannot be read back before.',
+            `${listed(kept)} ${secrets + configs + networks === 1 ? 'is' : 'are'} deleted.`,
+            secrets === 0 ? '' : 'Secret values cannot be exported first.',
           ),
         ]),
   ]
 }
 
-/** GET /containers/json, which workers and locked managers answer too. */
+/** Counts containers instead of tasks, because that also works on workers and locked managers. */
 async function tasksHere(engine: Engine, ends: boolean, signal: AbortSignal): Promise<Consequence[]> {
   const query = { filters: { label: ['com.docker.swarm.task.id'] } }
   const raw = await askJson(engine, { path: '/containers/json', query, about: 'its containers' }, signal)
   const count = listOf(raw, 'its containers').length
-  if (count === 0) return [consequence('idle', 'No task runs here.')]
+  if (count === 0) return [consequence('idle', 'No tasks are running on this node.')]
   return [
     consequence(
       'hold',
-      `${counted(count, 'task')} ${count === 1 ? 'stops' : 'stop'} here.`,
-      ends ? '' : 'Their services start them on other nodes that fit.',
+      `${counted(count, 'task')} ${count === 1 ? 'stops' : 'stop'} on this node.`,
+      ends ? '' : 'Swarm reschedules them on other eligible nodes.',
     ),
   ]
 }

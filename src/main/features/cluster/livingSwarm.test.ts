@@ -1,4 +1,3 @@
-// Who still sees a leader of a backup's swarm, and when that keeps a machine from being restored.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { readStanding } from '../../core/docker/membership.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
@@ -19,11 +18,11 @@ afterEach(async () => {
 
 interface Scene {
   readonly advertise?: string
-  /** Of the engine behind the other connection; null where that is not connected. */
+  /** The state behind the other connection. Null if it is disconnected. */
   readonly other?: FakeSwarmOptions | null
-  /** Whether both connections lead to one engine. */
+  /** Whether both connections point to the same daemon. */
   readonly same?: boolean
-  /** A manager seen over this connection that sees a leader. */
+  /** A manager known to this connection that reports a leader. */
   readonly manager?: string
   readonly lastSwarm?: string
 }
@@ -40,27 +39,27 @@ async function seenBy({ advertise = '10.0.0.14', other, same, manager, lastSwarm
   return livingSwarm({ backup: { swarmId: 'swarm1' }, standing, advertise }, here.engine, tools, signal)
 }
 
-it('is told by another connection, and a spare machine may have a copy', async () => {
+it('detects the running swarm through another connection and allows a restore on a spare server', async () => {
   expect(await seenBy({})).toBe('prod')
 })
 
 it.each([
   ['the other connection is not connected', { other: null }],
-  ['its engine has no leader', { other: { error: 'The swarm does not have a leader.' } }],
-  ['its engine is locked', { other: { state: 'locked' } }],
-  ['it leads to the very engine that is restored', { same: true, advertise: '10.0.0.11' }],
-  ['a leader is seen of another swarm only', { other: null, manager: 'node2', lastSwarm: 'swarm2' }],
-] as const)('is seen by nobody where %s', async (_, scene) => {
+  ['the other node has no leader', { other: { error: 'The swarm does not have a leader.' } }],
+  ['the other node is locked', { other: { state: 'locked' } }],
+  ['the other connection points to the restore target', { same: true, advertise: '10.0.0.11' }],
+  ['only a different swarm has a leader', { other: null, manager: 'node2', lastSwarm: 'swarm2' }],
+] as const)('finds no running swarm if %s', async (_, scene) => {
   expect(await seenBy(scene)).toBeNull()
 })
 
 it.each([
   ['prod', { advertise: '10.0.0.11:2377' }],
   ['node2', { other: null, manager: 'node2', lastSwarm: 'swarm1' }],
-] as const)('refuses a machine that its managers know, as %s tells', async (name, scene) => {
+] as const)('rejects a restore on a current manager, as reported by %s', async (name, scene) => {
   await expect(seenBy(scene)).rejects.toMatchObject({
     code: 'engine.conflict',
-    message: expect.stringContaining(`still works: ${name} sees its leader`),
-    hint: expect.stringContaining('stop the engines of its other managers first'),
+    message: expect.stringContaining(`still running: ${name} reports a leader`),
+    hint: expect.stringContaining('stop Docker on the other managers first'),
   })
 })

@@ -1,5 +1,5 @@
-// Whether the swarm of a backup still works. On a spare machine a restore is a rehearsal then, beside it; on a machine that its
-// managers know it would break it: they go on talking to that address, and take the answers for those of their own.
+// Checks whether a backup's swarm is still running. If so, restoring on a spare server is a test restore.
+// Restoring on one of its managers would break it, because the others would keep talking to that address.
 import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -8,20 +8,19 @@ import { readStanding, type Standing } from '../../core/docker/membership.ts'
 import { leadsOrFollows } from './engineBack.ts'
 import type { ClusterTools } from './tools.ts'
 
-/** An engine that has a leader answers at once; milliseconds. */
+/** A manager responds immediately if its swarm has a leader. */
 const answerMs = 5000
 
 export interface RestorePlace {
   readonly backup: Pick<Backup, 'swarmId'>
-  /** Where the machine stands before. */
+  /** The node's swarm membership before the restore. */
   readonly standing: Standing
-  /** Where it will be reached. */
   readonly advertise: string
 }
 
 /**
- * Who sees a leader of that swarm, by name; null where nobody says so. GET /info of other connections, else of the managers
- * that were seen over this one. @throws AppError `engine.conflict` where the managers that work know this machine
+ * Returns the name of another connection that reports a leader for the swarm, or null. Also checks this
+ * connection's known managers. Throws `engine.conflict` if the running swarm counts this node as a manager.
  */
 export async function livingSwarm(
   { backup: { swarmId }, standing, advertise }: RestorePlace,
@@ -56,7 +55,7 @@ export async function livingSwarm(
   return null
 }
 
-/** Null where it does not answer. */
+/** Returns null if Docker does not respond. */
 async function standingOf(engine: Engine, signal: AbortSignal): Promise<Standing | null> {
   try {
     return await readStanding(engine, AbortSignal.any([signal, AbortSignal.timeout(answerMs)]))
@@ -69,8 +68,8 @@ async function standingOf(engine: Engine, signal: AbortSignal): Promise<Standing
 const stillWorks = (seenBy: string, name: string): AppError =>
   new AppError(
     'engine.conflict',
-    `The swarm of this backup still works: ${seenBy} sees its leader, and its managers know ${name}.`,
+    `The backed-up swarm is still running: ${seenBy} reports a leader, and the managers still know ${name}.`,
     {
-      hint: `To go back to the backup, stop the engines of its other managers first. To try it out, restore it on a machine that was never one of them.`,
+      hint: `To roll back to this backup, stop Docker on the other managers first. To test the backup, restore it on a server that was never a manager.`,
     },
   )

@@ -1,4 +1,4 @@
-// What making a swarm with the connected engine, or joining one, would do.
+// Previews for creating and joining a swarm.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
@@ -15,7 +15,7 @@ import { wholeSecret } from '../../core/docker/secretTexts.ts'
 const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: whole })
 const withPort = (address: string): string => (/:\d+$/.test(address) ? address : `${address}:2377`)
 
-/** GET /info. Errors: `swarm.already`, `engine.invalid` where the engine runs with live-restore. */
+/** Throws `swarm.already`, or `engine.invalid` if live-restore is on. */
 export async function initPreview(
   engine: Engine,
   action: InitAction,
@@ -30,7 +30,7 @@ export async function initPreview(
       consequence(
         'ok',
         `${name} becomes the first manager of a new swarm.`,
-        `Other machines reach it at ${withPort(action.advertiseAddr)}; this cannot be changed later.`,
+        `Other nodes reach it at ${withPort(action.advertiseAddr)}; this cannot be changed later.`,
       ),
       ...(pools.length === 0
         ? []
@@ -43,13 +43,18 @@ export async function initPreview(
           ]),
       ...(action.availability === 'active'
         ? []
-        : [consequence('hold', `It takes no tasks: it is set to ${action.availability}.`)]),
+        : [
+            consequence(
+              'hold',
+              `The node receives no tasks because its availability is ${action.availability}.`,
+            ),
+          ]),
       ...(action.autolock
         ? [
             consequence(
               'warn',
-              'Its managers are locked whenever their engine starts.',
-              'The unlock key can be shown or kept once the swarm is made; without it a restarted manager is lost.',
+              'Managers are locked whenever Docker restarts.',
+              'You can view or save the unlock key after the swarm is created. Without it, a restarted manager cannot be recovered.',
             ),
           ]
         : []),
@@ -58,11 +63,11 @@ export async function initPreview(
     confirm: 'Create swarm',
     destructive: false,
     typedName: null,
-    note: 'Can be undone with Leave.',
+    note: 'To undo this, leave the swarm.',
   }
 }
 
-/** GET /info. Errors: `swarm.already`, `engine.invalid`, `input.invalid` for a shortened token. */
+/** Throws `swarm.already`, `engine.invalid`, or `input.invalid` for a masked token. */
 export async function joinPreview(
   engine: Engine,
   action: JoinAction,
@@ -72,45 +77,49 @@ export async function joinPreview(
   const { name, stays } = await newcomer(engine, signal)
   const managers = action.remoteAddrs.map(withPort).join(', ')
   return {
-    title: `Let ${name} join the swarm at ${managers}?`,
+    title: `Join ${name} to the swarm at ${managers}?`,
     intro: 'The token decides whether it becomes a worker or a manager.',
     consequences: [
       consequence(
         'ok',
         `${name} joins the swarm at ${managers}.`,
-        'The managers of that swarm then decide what runs here, as root.',
+        'That swarm’s managers can then run anything on this node, as root.',
       ),
       consequence(
         'hold',
-        'The machines must reach each other.',
-        'Managers on 2377/tcp, all on 7946/tcp and udp, and on 4789/udp or the data path port of that swarm.',
+        'The nodes must be able to reach each other.',
+        'Open 2377/tcp on managers. On all nodes, open 7946/tcp, 7946/udp and the data path port (4789/udp by default).',
       ),
       ...(action.availability === 'active'
-        ? [consequence('ok', 'It takes tasks at once.')]
-        : [consequence('hold', `It takes no tasks: it is set to ${action.availability}.`)]),
+        ? [consequence('ok', 'The node can receive tasks immediately.')]
+        : [
+            consequence(
+              'hold',
+              `The node receives no tasks because its availability is ${action.availability}.`,
+            ),
+          ]),
       ...stays,
     ],
     confirm: 'Join swarm',
     destructive: false,
     typedName: null,
-    note: 'Can be undone with Leave.',
+    note: 'To undo this, leave the swarm.',
   }
 }
 
-/** A machine that could come into a swarm. */
 async function newcomer(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<{ readonly name: string; readonly stays: readonly Consequence[] }> {
   const standing = await readStanding(engine, signal)
   if (standing.state !== 'inactive') throw inOne(standing)
-  const raw = await askJson(engine, { path: '/info', about: 'the engine itself' }, signal)
-  const { LiveRestoreEnabled, ContainersRunning } = parseRecord(machineRecord, raw, 'itself')
+  const raw = await askJson(engine, { path: '/info', about: 'Docker' }, signal)
+  const { LiveRestoreEnabled, ContainersRunning } = parseRecord(machineRecord, raw, 'the system info')
   if (LiveRestoreEnabled) {
     throw new AppError(
       'engine.invalid',
-      `The engine on ${standing.name} runs with live-restore, which a swarm does not allow.`,
-      { hint: 'Take live-restore out of /etc/docker/daemon.json and restart the engine there.' },
+      `Docker on ${standing.name} has live-restore turned on, which is incompatible with swarm mode.`,
+      { hint: 'Remove live-restore from /etc/docker/daemon.json and restart Docker.' },
     )
   }
   return {
@@ -121,8 +130,8 @@ async function newcomer(
         : [
             consequence(
               'ok',
-              `${counted(ContainersRunning, 'container')} that ${ContainersRunning === 1 ? 'runs' : 'run'} here ${ContainersRunning === 1 ? 'goes' : 'go'} on.`,
-              'They are no part of the swarm.',
+              `${counted(ContainersRunning, 'running container')} ${ContainersRunning === 1 ? 'is' : 'are'} not affected.`,
+              'Existing containers do not become part of the swarm.',
             ),
           ],
   }

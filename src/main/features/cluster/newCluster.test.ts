@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { oldAddressInWords } from './newCluster.ts'
 
-describe('a manager that was restored on another machine', () => {
-  it('is told what to do before others join, in commands that find their device', () => {
+describe('a manager restored on another server', () => {
+  it('gets instructions with commands that detect the network interface', () => {
     const words = oldAddressInWords('node4', '10.0.0.12:2377', '10.0.0.14')
-    expect(words[0]).toBe('Docker goes on telling other managers the old address of node4, 10.0.0.12.')
-    expect(words[1]).toContain('the Cluster page offers to renew the address of node4')
+    expect(words[0]).toBe('Docker still gives other managers the old address of node4, 10.0.0.12.')
+    expect(words[1]).toContain('offers to update the address of node4')
     const byHand = words[3] ?? ''
     expect(byHand).toMatch(/^on node4: sudo ip addr add 10\.0\.0\.12\/32 dev /)
     expect(words.at(-1)).toMatch(/^on node4: sudo ip addr del 10\.0\.0\.12\/32 dev /)
@@ -15,7 +15,7 @@ describe('a manager that was restored on another machine', () => {
     expect(execFileSync('sh', ['-c', played], { encoding: 'utf8' }).trim()).toMatch(/dev eth7$/)
   })
 
-  it('is told nothing where its address is the one the others know', () => {
+  it('gets no instructions if its address is unchanged', () => {
     expect(oldAddressInWords('node4', '10.0.0.14:2377', '10.0.0.14:2377')).toEqual([])
     expect(oldAddressInWords('node4', '', '10.0.0.14')).toEqual([])
   })

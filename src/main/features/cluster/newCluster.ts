@@ -1,4 +1,4 @@
-// Beginning a new cluster from the state of one manager: asking its engine, and what is left to be done with the others.
+// Forces a new cluster from one manager's state, and explains what to do with the other nodes.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
@@ -14,25 +14,25 @@ import type { Glimpse } from '../../core/actions/steps.ts'
 import { leadsOrFollows, untilStanding } from './engineBack.ts'
 
 export interface NewCluster {
-  /** The machine's name, for messages. */
+  /** The node name, used in messages. */
   readonly name: string
   readonly engine: (signal: AbortSignal) => Promise<Engine>
   readonly advertise: string
-  /** As the engine was told at first; 0.0.0.0:2377 where nothing is said. */
+  /** The original listen address. Defaults to 0.0.0.0:2377. */
   readonly listen?: string
   readonly dataPath?: string
   readonly autolock: boolean
-  /** Its engine was started in no swarm for this, with the state of the old one still there. */
+  /** True if Docker was started outside the swarm, with the old state still on disk. */
   readonly outside?: boolean
 }
 
-/** The engine stops its part in the old cluster and elects itself; milliseconds. */
+/** Allows time for the node to leave the old Raft cluster and elect itself. */
 const initMs = 120_000
 const leadMs = 90_000
 
 /**
- * POST /swarm/init with ForceNewCluster; an answer that was lost is told by what the engine is then.
- * @throws AppError the engine's refusal, `timeout`; nothing has begun then as far as the engine says
+ * Calls POST /swarm/init with ForceNewCluster. If the response is lost, checks the node's state instead.
+ * Throws Docker's error or `timeout` if no new cluster was started.
  */
 export async function* beginNewCluster(
   { name, engine, advertise, listen, dataPath, autolock, outside = false }: NewCluster,
@@ -46,38 +46,42 @@ export async function* beginNewCluster(
     forceNewCluster: true,
   }
   const ask = async (): Promise<void> => {
-    // A stop does not cut it off: the engine would go on all the same, and nobody would know.
+    // Ignore the user's stop signal, because Docker would continue anyway and the result would be unknown.
     const limit = AbortSignal.timeout(initMs)
     try {
       const asked = await engine(limit)
       const { manager, state } = await readStanding(asked, limit)
-      // An engine of 20.10 that is no manager answers nothing at all any more once it is asked this.
+      // Docker 20.10 hangs completely if it receives this request on a node that is not a manager.
       const isReady = manager ? state !== 'locked' : outside && state === 'inactive'
       if (!isReady) {
-        throw new AppError('swarm.notManager', `${name} is no manager at this moment: it is ${state}.`, {
-          hint: 'Look at its engine’s log.',
-        })
+        throw new AppError(
+          'swarm.notManager',
+          `${name} is not currently a manager. Its swarm state is “${state}”.`,
+          {
+            hint: 'Check the Docker log on the node.',
+          },
+        )
       }
       await initSwarm(asked, options, limit)
     } catch (error) {
       if (!limit.aborted) throw error
       throw new AppError('timeout', `${name} did not become the only manager within ${initMs / 1000} s.`, {
-        hint: 'Look at its engine’s log.',
+        hint: 'Check the Docker log on the node.',
         cause: error,
       })
     }
   }
-  yield { detail: `Asking ${name} to go on alone` }
+  yield { detail: `Forcing a new cluster on ${name}` }
   try {
     await ask()
   } catch (error) {
     if (!(error instanceof AppError) || (error.code !== 'link.lost' && error.code !== 'timeout')) throw error
-    const why = error.code === 'timeout' ? 'The engine takes long' : 'The link broke'
+    const why = error.code === 'timeout' ? 'The request timed out' : 'The connection was lost'
     yield {
-      detail: `${why}; looking what became of it`,
-      log: [`${why}: it has not answered`],
+      detail: `${why}; checking the result`,
+      log: [`${why} before Docker responded`],
     }
-    // Whoever is on its way is not disturbed: what was there before would be put back under it.
+    // Wait for an init in progress. Failing now would roll the state back while Docker is using it.
     const alone = yield* patiently(async (each) => isAlone(name, await engine(each), each), {
       signal,
       limitMs: initMs,
@@ -88,26 +92,25 @@ export async function* beginNewCluster(
   }
 }
 
-/** Whether it leads a cluster of its own already. @throws AppError `timeout` while it is on its way from the old one */
+/** Throws `timeout` while the init is still in progress, so that the caller retries. */
 async function isAlone(name: string, engine: Engine, signal: AbortSignal): Promise<boolean> {
   const standing = await readStanding(engine, signal)
   const { state, manager } = standing
-  // It was a manager when it was asked, and is none while it stops and starts its part in the swarm.
+  // The node temporarily reports that it is not a manager while its swarm component restarts.
   if (!manager && (state === 'pending' || state === 'active'))
-    throw new AppError('timeout', `${name} is still beginning its new cluster.`)
+    throw new AppError('timeout', `${name} is still starting the new cluster.`)
   if (!leadsOrFollows(standing)) return false
   return (await listNodes(engine, signal)).filter(({ manager }) => manager !== null).length === 1
 }
 
-/** What a machine lists that leads its new cluster. */
 export interface Listed {
   readonly others: readonly SwarmNode[]
   readonly services: number
-  /** The address under which it is known to other managers, as in `10.0.0.11:2377`; empty where it does not say. */
+  /** The node's address in the Raft state, such as `10.0.0.11:2377`. Empty if not reported. */
   readonly known: string
 }
 
-/** Until it leads, and its nodes and services are listed. */
+/** Waits until the node is the leader and can list nodes and services. */
 export async function* untilLeading(
   { name, engine }: Pick<NewCluster, 'name' | 'engine'>,
   signal: AbortSignal,
@@ -118,7 +121,7 @@ export async function* untilLeading(
     limitMs: leadMs,
   })
   if (lacking) {
-    const detail = `${name} leads, but its engine makes no overlay networks`
+    const detail = `${name} is the leader, but cannot create overlay networks`
     yield { detail, log: [`${detail}. ${overlaysHint}`] }
   }
   return yield* patiently(
@@ -137,10 +140,10 @@ export async function* untilLeading(
 }
 
 /**
- * What is to be done with the other nodes. Those that reach this machine at an address they know come back by themselves while
- * their own certificates last; managers are managers again after a minute or two.
- * @param known whether it has the address that they know @param expired whether its certificate had expired
- * @param join `host:2377` of this machine
+ * Nodes with valid certificates reconnect automatically if this node still has the address that they know.
+ * @param known whether this node kept its address
+ * @param expired whether this node's certificate had expired
+ * @param join this node's `host:2377`
  */
 export function othersInWords(
   others: readonly SwarmNode[],
@@ -149,32 +152,33 @@ export function othersInWords(
   if (others.length === 0) return []
   if (known && !expired) {
     return [
-      'The other nodes come back by themselves once they reach this machine. Those that were managers are managers again within two minutes.',
+      'The other nodes reconnect automatically once they can reach this node. Former managers regain their role within two minutes.',
     ]
   }
   const why = known
-    ? 'The certificates of the other nodes expire as well while nobody leads: each that does not come back by itself has to leave and join again:'
-    : 'The other nodes know another address: each has to leave and join again:'
+    ? 'The other nodes’ certificates may also have expired without a leader. Any node that does not reconnect must leave and rejoin:'
+    : 'The other nodes still use the old address, so each must leave and rejoin:'
   return [
     why,
     ...others.map(({ hostname, address }) => {
       const where = address === '' || address === '0.0.0.0' ? hostname : `${hostname} (${address})`
       return `${where}: docker swarm leave --force, then ${joinCommand(maskedToken, join)}`
     }),
-    'Their old entries go with docker node rm --force here, once they have joined again under a new id.',
+    'They rejoin with new IDs. Afterward, remove their old entries with docker node rm --force on this node.',
   ]
 }
 
-/** Where a swarm was restored beside itself: its nodes must not leave it for the copy. @param seenBy who sees its leader */
+/** Used if the original swarm is still running, in which case its nodes must not join the copy. */
 export const rehearsalInWords = (name: string, seenBy: string): string[] => [
-  `The swarm of this backup still works: ${seenBy} sees its leader. Its nodes stay there: nothing is to be done on them.`,
-  `${name} leads a copy for a rehearsal. It ends there with: docker swarm leave --force`,
+  `The backed-up swarm is still running: ${seenBy} reports a leader. Leave its nodes as they are.`,
+  `${name} now runs a test copy. To delete the copy, run on that node: docker swarm leave --force`,
 ]
 
 /**
- * Docker keeps a manager's address in the Raft state and a restore elsewhere does not change it: a manager that joins is
- * sent to the old one, and with it the majority is lost. Only a manager that is promoted anew gets its present address.
- * @param known as other managers are told @param advertise as they reach it @returns nothing where the two agree
+ * Restoring on another server does not update the manager's address in the Raft state. A joining manager is
+ * sent to the old address, which loses quorum. Only demoting and promoting the manager updates it.
+ * @param known the address in the Raft state
+ * @returns no lines if the addresses match
  */
 export function oldAddressInWords(name: string, known: string, advertise: string): string[] {
   const old = hostOf(known)
@@ -182,12 +186,12 @@ export function oldAddressInWords(name: string, known: string, advertise: string
   if (old === '' || old === now) return []
   const device = `"$(ip -o addr | awk '/ ${now.replaceAll('.', '\\.')}\\//{print $2; exit}')"`
   return [
-    `Docker goes on telling other managers the old address of ${name}, ${old}.`,
-    `Let another machine join as a worker; then the Cluster page offers to renew the address of ${name}.`,
-    'By hand, before a manager joins:',
+    `Docker still gives other managers the old address of ${name}, ${old}.`,
+    `Add another node as a worker. The Cluster page then offers to update the address of ${name}.`,
+    'To fix this manually, before any manager joins:',
     `on ${name}: sudo ip addr add ${old}/32 dev ${device}`,
-    `then let another machine join as a manager, at ${now}`,
-    `there: docker node demote ${name}, and once it is a worker: docker node promote ${name}`,
+    `then join another node as a manager, using ${now}`,
+    `on that node: docker node demote ${name}, and once it is a worker: docker node promote ${name}`,
     `on ${name}: sudo ip addr del ${old}/32 dev ${device}`,
   ]
 }

@@ -1,19 +1,19 @@
-// One backup a swarm at a time, whichever of its connections asks: two managers down at once may take the majority.
+// Allows one backup per swarm at a time across all connections, because stopping two managers could lose quorum.
 import { AppError } from '../../../shared/errors.ts'
 
-/** The manager that is being copied, by swarm. */
+/** The name of the manager being backed up, by swarm ID. */
 const underWay = new Map<string, string>()
 
-/** Errors: `engine.conflict` while a manager of that swarm is being copied from here. */
+/** Throws `engine.conflict` if this process is already backing up the swarm. */
 export function refuseSecond(swarmId: string): void {
   const name = underWay.get(swarmId)
   if (name === undefined) return
-  throw new AppError('engine.conflict', `A backup of this swarm is being made already, on ${name}.`, {
-    hint: 'With two managers down at once the swarm may decide nothing. Wait until it has ended, then try again.',
+  throw new AppError('engine.conflict', `A backup of this swarm is already in progress on ${name}.`, {
+    hint: 'Stopping two managers at once could lose quorum. Wait for that backup to finish, then try again.',
   })
 }
 
-/** Holds the swarm's turn from the first step to the last, however it ends. Errors: as `refuseSecond`. */
+/** Throws `engine.conflict` if the lock is taken. */
 export async function* inTurn<T>(
   swarmId: string,
   name: string,

@@ -1,4 +1,4 @@
-// Under autolock a node's key lies open for the moments in which a new cluster begins; swarm locks it again by itself.
+// With autolock, the node key is briefly unencrypted while a new cluster starts. Swarm then encrypts it again.
 import type { Shell } from '../../core/hosts/host.ts'
 import { lookAt } from './raftState/look.ts'
 import type { Glimpse } from '../../core/actions/steps.ts'
@@ -7,7 +7,7 @@ import { pause } from '../../../shared/util/pause.ts'
 const patienceMs = 20_000
 const everyMs = 1000
 
-/** Until the key on the disk is locked again; says so where that does not happen. Never throws but the link's errors. */
+/** Reports a warning on timeout. Throws only connection errors. */
 export async function* lockedAgain(
   shell: (signal: AbortSignal) => Promise<Shell>,
   rootDir: string,
@@ -17,11 +17,11 @@ export async function* lockedAgain(
   const deadline = Date.now() + patienceMs
   while (!signal.aborted) {
     if ((await lookAt(await shell(signal), rootDir, signal)).locked) {
-      yield { detail: 'The key is locked again', log: [`The key of ${name} is locked again on its disk`] }
+      yield { detail: 'The node key is encrypted again', log: [`The node key on ${name} is encrypted again`] }
       return
     }
     if (Date.now() > deadline) {
-      const detail = `The key of ${name} is still open on its disk: rotate the unlock key`
+      const detail = `The node key on ${name} is still unencrypted on disk; rotate the unlock key`
       yield { detail, log: [detail] }
       return
     }

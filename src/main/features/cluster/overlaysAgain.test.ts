@@ -1,4 +1,3 @@
-// A manager that was stopped and unlocked, and lost its part in overlay networks with that.
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { RaftMachine } from './raftState/look.ts'
@@ -53,16 +52,16 @@ async function taken(mayStop: boolean): Promise<Outcome> {
   }
 }
 
-it('has its engine started again until it makes them', async () => {
-  expect(await taken(true)).toEqual({ state: 'done', detail: 'It does' })
+it('restarts Docker until overlay networking works', async () => {
+  expect(await taken(true)).toEqual({ state: 'done', detail: 'Working' })
   expect(starts).toBe(2)
 })
 
-it('is left as it is where the swarm cannot do without it, and says what is to be done', async () => {
+it('explains the fix instead of restarting if the swarm needs the manager', async () => {
   expect(await taken(false)).toMatchObject({
     state: 'failed',
-    detail: 'node1 is unlocked, but its engine makes no overlay networks',
-    error: { hint: expect.stringContaining('Start Docker again') },
+    detail: 'node1 is unlocked, but cannot create overlay networks',
+    error: { hint: expect.stringContaining('Restart Docker') },
   })
   expect(starts).toBe(0)
 })

@@ -1,5 +1,4 @@
-// The end of what stopped and unlocked a manager: its engine may have lost its part in overlay networks (`overlayPart.ts`), and
-// is started again until it has it.
+// Unlocking a manager can break its overlay networking (a Docker bug). This step restarts Docker until it works.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { EngineDown } from './raftState/engineDown.ts'
@@ -16,16 +15,16 @@ import { restart } from './restartEngine.ts'
 interface Unlocked {
   readonly name: string
   readonly host: (signal: AbortSignal) => Promise<Host>
-  /** Null where its engine was never stopped: there is nothing to do then. */
+  /** Returns null if Docker was never stopped, which skips the step. */
   readonly stopped: () => RaftMachine | null
-  /** Whether the swarm can do without it for another moment. */
+  /** Whether the swarm can tolerate another restart of this manager. */
   readonly mayStop: (tools: StepTools, signal: AbortSignal) => Promise<boolean>
 }
 
 const backMs = 3 * 60_000
 const againMs = 10 * 60_000
 
-/** `unsettledInWords`: how its engine stands while that is not known; null in the usual case. */
+/** `pendingMessage` returns null unless Docker may still be down. */
 export function overlaysAgain({ name, host, stopped, mayStop }: Unlocked): {
   readonly step: Step
   readonly unsettledInWords: () => string | null
@@ -34,23 +33,23 @@ export function overlaysAgain({ name, host, stopped, mayStop }: Unlocked): {
   const down = new EngineDown(name, async (signal) => (await host(signal)).shell(signal))
   const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
   const step: Step = {
-    title: `See that ${name} makes overlay networks`,
+    title: `Check overlay networking on ${name}`,
     always: true,
     async *take(tools, signal) {
       const machine = stopped()
-      if (machine === null) return { state: 'skipped', detail: 'It was never stopped' }
+      if (machine === null) return { state: 'skipped', detail: 'Docker was not stopped' }
       for (let starts = 0; ; starts += 1) {
         const lacking = yield* patiently(async (each) => lacksOverlays(await engine(each), each), {
           signal,
           limitMs: backMs,
         })
-        if (!lacking) return { state: 'done', detail: 'It does' }
-        const lost = `${name} is unlocked, but its engine makes no overlay networks`
+        if (!lacking) return { state: 'done', detail: 'Working' }
+        const lost = `${name} is unlocked, but cannot create overlay networks`
         if (starts === mostStarts || signal.aborted || !(await mayStop(tools, signal))) {
           const error = new AppError('engine.failed', `${lost}.`, { hint: overlaysHint })
           return { state: 'failed', detail: lost, error }
         }
-        const detail = `${lost}: starting it again`
+        const detail = `${lost}; restarting Docker`
         yield { detail, log: [detail] }
         yield* again(machine)
       }
@@ -58,11 +57,11 @@ export function overlaysAgain({ name, host, stopped, mayStop }: Unlocked): {
   }
   return { step, unsettledInWords: () => down.unsettledInWords, leftovers: () => down.leftovers }
 
-  /** To its end, whatever the user wants by then: it comes back locked. */
+  /** Ignores the user's stop signal, because stopping midway would leave the node locked. */
   async function* again(machine: RaftMachine): AsyncGenerator<Glimpse> {
     const signal = AbortSignal.timeout(againMs)
     const now = await engine(signal)
-    // It may have been rotated, or the manager demoted, since it was stopped first.
+    // The key may have been rotated, or the manager demoted, since the first restart.
     const { manager } = await readStanding(now, signal)
     const key = manager ? await readUnlockKey(now, signal) : ''
     let failure: unknown = null

@@ -1,4 +1,4 @@
-// The swarm exactly as the engine gave it, and changing parts of its spec (with re-read and re-apply, as services).
+// Reads and updates the raw swarm spec. On a version conflict, it rereads the spec and reapplies the change.
 import { setTimeout as wait } from 'node:timers/promises'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -9,11 +9,11 @@ import { isOutOfSequence } from '../services/index.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 
 const whole = z.number()
-/** Only what the verbs touch is named; the rest survives unread. */
+/** Lists only the fields that actions change. All others pass through untouched. */
 const rawSwarmSpec = z.looseObject({
   Orchestration: z.looseObject({ TaskHistoryRetentionLimit: whole.nullish() }).nullish(),
   Raft: z.looseObject({ SnapshotInterval: whole.nullish(), KeepOldSnapshots: whole.nullish() }).nullish(),
-  /** Nanoseconds, as every duration here. */
+  /** All durations in the spec are in nanoseconds. */
   Dispatcher: z.looseObject({ HeartbeatPeriod: whole.nullish() }).nullish(),
   CAConfig: z
     .looseObject({
@@ -41,7 +41,7 @@ const rawSwarm = z.looseObject({
 })
 export type RawSwarm = z.infer<typeof rawSwarm>
 
-/** What POST /swarm/update rotates besides. */
+/** Query parameters of POST /swarm/update. */
 export interface Rotations {
   readonly rotateWorkerToken?: 'true'
   readonly rotateManagerToken?: 'true'
@@ -50,17 +50,17 @@ export interface Rotations {
 
 const attempts = 6
 
-/** GET /swarm. Errors: `swarm.*`. */
+/** Throws `swarm.*`. */
 export async function readSwarm(engine: Engine, signal: AbortSignal): Promise<RawSwarm> {
   const answer = await askJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
   const parsed = rawSwarm.safeParse(answer)
   if (parsed.success) return parsed.data
-  throw new AppError('docker.notAnEngine', 'The answer about the swarm is not one of an engine.')
+  throw new AppError('docker.notAnEngine', 'The host returned an invalid Docker API response.')
 }
 
 /**
- * POST /swarm/update. `apply` answers the whole new spec, or throws; called again after each re-read.
- * @returns the swarm as it was. Errors: `engine.conflict` where others keep changing it faster than it can be read
+ * `apply` returns the complete new spec and is called again on each retry. Returns the swarm as it was before
+ * the update. Throws `engine.conflict` if every attempt conflicts.
  */
 export async function changeSwarm(
   engine: Engine,
@@ -81,7 +81,7 @@ export async function changeSwarm(
       if (attempt === attempts) {
         throw new AppError(
           'engine.conflict',
-          `The swarm keeps being changed by someone else; ${attempts} attempts came too late.`,
+          `The update failed ${attempts} times because someone else keeps changing the swarm.`,
         )
       }
       await wait(20 * attempt * (1 + Math.random()), undefined, { signal })
@@ -89,6 +89,6 @@ export async function changeSwarm(
   }
 }
 
-/** The spec as it is: where only a rotation is asked for. */
+/** Pass this to `changeSwarm` to request only a rotation. */
 export const unchanged = ({ Spec }: RawSwarm): RawSwarmSpec => Spec
 export const isAutolocked = ({ Spec }: RawSwarm): boolean => Spec.EncryptionConfig?.AutoLockManagers ?? false

@@ -1,5 +1,4 @@
-// A manager that was restored on another machine gets its present address through a worker; and what is put back where it
-// ends in the middle. The managers here take a role as soon as it is asked for.
+// The fake swarm in these tests applies role changes immediately.
 import { afterEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
@@ -15,7 +14,7 @@ const never = new AbortController().signal
 const now = '10.0.0.4'
 const renewal = { kind: 'swarm.renewAddress', node: 'node1' } as const
 
-/** node1 was restored from 10.0.0.1; `worker` is all else there is. */
+/** node1 was restored from 10.0.0.1. If `worker` is true, the swarm has one other node. */
 async function restored(worker: boolean) {
   const on = await fakeSwarm({ nodes: [rawNode('node1', 'leader'), ...(worker ? [rawNode('node2')] : [])] })
   swarm = on
@@ -56,25 +55,25 @@ async function taken(
     last = sighting
     if (sighting.steps.some(({ title, state }) => title === stopAt && state === 'done')) end.abort()
   }
-  if (last === undefined) throw new Error('nothing was seen')
+  if (last === undefined) throw new Error('no status was reported')
   return last
 }
 const roles = ({ nodes }: FakeSwarm): string[] => [...nodes.values()].map(({ Spec }) => Spec.Role)
 
-it('is demoted and promoted by a worker that is a manager for that time, led there by a detour', async () => {
+it('demotes and promotes the manager through a temporarily promoted worker with a redirect', async () => {
   const scene = await restored(true)
   const last = await taken(scene)
   expect(last).toMatchObject({
     state: 'converged',
-    detail: 'Managers that join are sent to node1 at 10.0.0.4:2377',
+    detail: 'New managers will now connect to node1 at 10.0.0.4:2377',
   })
   expect(last.steps.map(({ state, title }) => `${state}: ${title}`)).toEqual([
-    'done: Lead node2 from the old address to node1',
+    'done: Redirect traffic on node2 to the new address of node1',
     'done: Promote node2',
     'done: Demote node1',
     'done: Promote node1 again',
     'done: Make node2 a worker again',
-    'done: End the detour on node2',
+    'done: Remove the redirect on node2',
   ])
   expect(roles(scene.on)).toEqual(['manager', 'worker'])
   const scripts = scene.host.ran.map(({ script }) => script)
@@ -84,30 +83,30 @@ it('is demoted and promoted by a worker that is a manager for that time, led the
   expect(scene.host.ran.every(({ asRoot }) => asRoot)).toBe(true)
 })
 
-it('stopped before the manager is touched puts the worker and its way back', async () => {
+it('demotes the helper and removes the redirect if stopped before the manager changes', async () => {
   const scene = await restored(true)
   const last = await taken(scene, 'Promote node2')
   expect(last).toMatchObject({
     state: 'stopped',
-    detail: expect.stringContaining('node1 is a manager, at its old address as before'),
+    detail: expect.stringContaining('node1 is a manager, still at its old address'),
   })
   expect(roles(scene.on)).toEqual(['manager', 'worker'])
   expect(scene.host.ran.at(-1)?.script).toContain('-D OUTPUT')
 })
 
-it('stopped while the manager is a worker still makes it one again', async () => {
+it('promotes the manager again if stopped after its demotion', async () => {
   const scene = await restored(true)
   const last = await taken(scene, 'Demote node1')
   expect(last.state).toBe('stopped')
-  expect(last.detail).toContain('node1 is a manager at its present address')
+  expect(last.detail).toContain('node1 is a manager at its new address')
   expect(roles(scene.on)).toEqual(['manager', 'worker'])
 })
 
-it('is refused with the way on where no other machine is in the swarm', async () => {
+it('asks for a worker to be added if the swarm has no other node', async () => {
   const { accepted } = await restored(false)
   await expect(accepted).rejects.toMatchObject({
     code: 'swarm.oldAddress',
-    hint: expect.stringContaining('Let one join as a worker first'),
+    hint: expect.stringContaining('Add a worker first'),
   })
 })
 

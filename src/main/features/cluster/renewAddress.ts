@@ -1,4 +1,4 @@
-// Gets a manager's present address into the Raft state, after a restore on another machine has left the old one there.
+// Updates a manager's address in the Raft state, which keeps the old one after a restore on another server.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools, Accepted } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -25,7 +25,7 @@ import { closeDetour, openDetour, detourCommand, detourSeconds } from './detour.
 import { type RenewScene, readRenewScene, type RenewAction } from './renewScene.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Nothing is changed before the first step. Errors: those of `readRenewScene`. */
+/** Only the steps make changes. Throws the errors of `readRenewContext`. */
 export async function renewAddress(
   engine: Engine,
   action: RenewAction,
@@ -45,7 +45,7 @@ export async function renewAddress(
   }
 }
 
-/** Errors: as the action itself. */
+/** Throws the same errors as the action. */
 export async function renewPreview(
   engine: Engine,
   picture: () => Promise<ClusterState>,
@@ -59,25 +59,25 @@ export async function renewPreview(
   const node = state.nodes.get(old.nodeId)
   return {
     subject: name,
-    title: `Renew the address of ${name}?`,
-    intro: `Other managers are told ${hostOf(old.told)}; ${name} is at ${hostOf(old.now)}.`,
+    title: `Update the address of ${name}?`,
+    intro: `The swarm has ${hostOf(old.told)} on record, but ${name} is now at ${hostOf(old.now)}.`,
     consequences: [
       consequence(
         'busy',
         `${helper.hostname} demotes ${name} and promotes it again.`,
-        'That is how Docker takes in a new address. Tasks go on meanwhile; it takes about a minute.',
+        'This makes Docker record the new address. It takes about a minute, and tasks keep running.',
       ),
       ...(forTheTime
         ? [
             consequence(
               'warn',
-              `${helper.hostname} is a manager for that time.`,
-              'While there are two, the swarm needs both: neither should be restarted before it is done.',
+              `${helper.hostname} temporarily becomes a manager.`,
+              'With two managers, quorum requires both. Do not restart either until this finishes.',
             ),
             consequence(
               'hold',
-              `On ${helper.hostname}, what goes to ${old.told} is led to ${old.now}.`,
-              `One iptables rule. It is taken back at the end, and by itself after ${detourSeconds / 60} min.`,
+              `On ${helper.hostname}, traffic to ${old.told} is redirected to ${old.now}.`,
+              `This adds one iptables rule, which is removed at the end or automatically after ${detourSeconds / 60} min.`,
             ),
           ]
         : []),
@@ -85,8 +85,8 @@ export async function renewPreview(
         ? [
             consequence(
               'idle',
-              'These pages show nothing for some seconds.',
-              `The connection leads to ${name}, which tells nothing of the swarm while it is a worker.`,
+              'Cluster data is unavailable for a few seconds.',
+              `Swarmdeck is connected through ${name}, which cannot report on the swarm while it is a worker.`,
             ),
           ]
         : []),
@@ -98,14 +98,14 @@ export async function renewPreview(
           ).filter(({ tone }) => tone === 'warn' || tone === 'bad')),
     ],
     commands: commandsOf(scene),
-    confirm: 'Renew address',
+    confirm: 'Update address',
     destructive: false,
     typedName: null,
-    note: 'Where it stops in the middle, it says who is a manager.',
+    note: 'If this is interrupted, the result shows which nodes are managers.',
   }
 }
 
-/** What a reader would type, machine by machine. Pure. */
+/** The equivalent manual commands, grouped by node. */
 export function commandsOf({ old, helper, forTheTime }: RenewScene): string[] {
   const renewing = [`docker node demote ${old.name}`, `docker node promote ${old.name}`]
   if (!forTheTime) return [`# on ${helper.hostname}`, ...renewing]
@@ -123,13 +123,13 @@ export function commandsOf({ old, helper, forTheTime }: RenewScene): string[] {
   ]
 }
 
-// A manager gets its present address into the Raft state by being demoted and promoted by another one. Where there is no
-// other, a worker is one for that time; it finds the manager by a detour from the old address.
+// Docker records a manager's new address when another manager demotes and promotes it. If there is no other
+// manager, a worker is promoted temporarily and reaches the first through a redirect from the old address.
 
-/** A change of roles may still be written down when the next is asked for; milliseconds. */
+/** Docker may reject a role change while it is still committing the previous one. */
 const settleMs = 45_000
 const everyMs = 1000
-/** A new manager fetches its certificate and the whole state first; milliseconds. */
+/** A new manager must first fetch its certificate and the entire Raft state. */
 const roleMs = 120_000
 
 function renewSteps(
@@ -138,10 +138,10 @@ function renewSteps(
 ): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
   const { name } = old
   const manager = { id: old.nodeId, hostname: name }
-  /** How far it is: whoever stops in the middle is told, and what can be put back is. */
+  /** Tracks what to roll back and report if the operation stops midway. */
   const at = { detour: false, raised: false, demoted: false, isWorker: false, renewed: false }
 
-  /** The same tools, speaking with that node's engine. */
+  /** Returns tools that send Docker requests to the given node. */
   const through = (nodeId: string, tools: StepTools): StepTools =>
     nodeId === connected
       ? tools
@@ -152,12 +152,12 @@ function renewSteps(
   }
 
   const detour: Step = {
-    title: `Lead ${helper.hostname} from the old address to ${name}`,
+    title: `Redirect traffic on ${helper.hostname} to the new address of ${name}`,
     async *take(_, signal) {
       yield* []
       at.detour = true
       await onHelper(openDetour(old), signal)
-      return { state: 'done', detail: `What it sends to ${old.told} arrives at ${old.now}` }
+      return { state: 'done', detail: `Traffic to ${old.told} now goes to ${old.now}` }
     },
   }
   const raise: Step = {
@@ -173,8 +173,8 @@ function renewSteps(
       at.demoted = true
       const outcome = yield* become(through(helper.id, tools), manager, 'worker', signal)
       if (outcome.state !== 'done') return outcome
-      // Until it knows so itself, it would take up its old part instead of a new one.
-      yield { detail: `Waiting until ${name} knows` }
+      // If promoted before it notices the demotion, the node would resume its old Raft membership.
+      yield { detail: `Waiting for ${name} to become a worker` }
       const deadline = Date.now() + STALL_TIMEOUT_MS
       while (!signal.aborted) {
         const own = yield* insist(through(manager.id, tools), signal, readStanding)
@@ -192,7 +192,7 @@ function renewSteps(
     title: `Promote ${name} again`,
     always: true,
     async *take(tools, signal) {
-      if (!at.demoted) return { state: 'skipped', detail: 'It is a manager as before' }
+      if (!at.demoted) return { state: 'skipped', detail: 'It is still a manager' }
       const there = through(helper.id, tools)
       const outcome = yield* become(there, manager, 'manager', signal)
       if (outcome.state !== 'done') return outcome
@@ -201,33 +201,34 @@ function renewSteps(
       const told = seen?.value.manager?.address ?? ''
       if (!at.isWorker) return { state: 'done', detail: 'It stays a manager, at its old address' }
       if (hostOf(told) !== hostOf(old.now)) {
-        throw new AppError('engine.failed', `${name} still tells other managers ${told}.`)
+        throw new AppError('engine.failed', `${name} still advertises ${told} to other managers.`)
       }
       at.renewed = true
-      return { state: 'done', detail: `Other managers are told ${told} from now on` }
+      return { state: 'done', detail: `Other managers now use ${told}` }
     },
   }
   const lower: Step = {
     title: `Make ${helper.hostname} a worker again`,
     always: true,
     async *take(tools, signal) {
-      if (!at.raised) return { state: 'skipped', detail: 'It is a worker as before' }
-      if (at.demoted) return { state: 'skipped', detail: 'It is the only manager now, and stays one' }
+      if (!at.raised) return { state: 'skipped', detail: 'It is still a worker' }
+      if (at.demoted) return { state: 'skipped', detail: 'It is now the only manager, so it was not demoted' }
       const outcome = yield* become(through(manager.id, tools), helper, 'worker', signal)
       if (outcome.state === 'done') at.raised = false
       return outcome
     },
   }
   const close: Step = {
-    title: `End the detour on ${helper.hostname}`,
+    title: `Remove the redirect on ${helper.hostname}`,
     always: true,
     async *take(_, signal) {
       yield* []
-      if (!at.detour) return { state: 'skipped', detail: 'There was none' }
-      if (at.raised && !at.renewed) return { state: 'skipped', detail: 'It is needed yet; it ends by itself' }
+      if (!at.detour) return { state: 'skipped', detail: 'No redirect was added' }
+      if (at.raised && !at.renewed)
+        return { state: 'skipped', detail: 'The redirect is still needed and will expire automatically' }
       await onHelper(closeDetour(old), signal)
       at.detour = false
-      return { state: 'done', detail: 'Nothing of it is left' }
+      return { state: 'done', detail: 'Removed' }
     },
   }
   return {
@@ -242,12 +243,12 @@ function renewSteps(
         : []
     },
     closing: {
-      done: () => `Managers that join are sent to ${name} at ${old.now}`,
+      done: () => `New managers will now connect to ${name} at ${old.now}`,
       standing: () =>
         [
           at.demoted
-            ? `${name} may be a worker now; on ${helper.hostname}: docker node promote ${name}`
-            : `${name} is a manager${at.renewed ? ' at its present address' : ', at its old address as before'}`,
+            ? `${name} may be a worker now; run on ${helper.hostname}: docker node promote ${name}`
+            : `${name} is a manager${at.renewed ? ' at its new address' : ', still at its old address'}`,
           forTheTime && at.raised ? `${helper.hostname} is a manager too` : '',
         ]
           .filter(Boolean)
@@ -256,7 +257,7 @@ function renewSteps(
   }
 }
 
-/** Asks for the role and waits for it; asks again while the change before is still being written down. */
+/** Requests a role and waits for it. Retries while the previous change is still being committed. */
 async function* become(
   tools: StepTools,
   node: { readonly id: string; readonly hostname: string },
@@ -266,7 +267,7 @@ async function* become(
   let refusedAt: number | null = null
   for (;;) {
     try {
-      // Forced: that another one counts is what the steps before have seen to; the engine has its own guard.
+      // Force it: the earlier steps ensured that another manager exists, and Docker has its own quorum check.
       const asked = yield* insistOnRole(tools, node, role, true, signal)
       if (asked === null) return { state: 'stopped' }
       break
@@ -284,7 +285,7 @@ async function* become(
   const ended = yield* watch(tools, AbortSignal.any([signal, limit]), followRole(node.id, role, false))
   if (ended === null && !signal.aborted) {
     throw new AppError('timeout', `${node.hostname} did not become a ${role} within ${roleMs / 1000} s.`, {
-      hint: 'Check that the two machines reach each other on 2377/tcp, then try again.',
+      hint: 'Check that the two nodes can reach each other on 2377/tcp, then try again.',
     })
   }
   if (ended === null) return { state: 'stopped' }

@@ -1,4 +1,4 @@
-// Who can help a manager to its present address: another manager, or a worker that becomes one for that time.
+// Picks the node that helps update a manager's address: another manager, or a temporarily promoted worker.
 import { isIP } from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
@@ -16,24 +16,21 @@ export type RenewAction = ActionOf<'swarm.renewAddress'>
 
 export interface RenewScene {
   readonly old: OldAddress
-  /** The node that the connection leads to. */
+  /** The ID of the connected node. */
   readonly connected: string
   readonly helper: Pick<SwarmNode, 'id' | 'hostname'>
-  /** It is a worker now, and is one again after. */
+  /** True if the helper is a worker that is promoted only for this operation. */
   readonly forTheTime: boolean
 }
 
-/** The first reason stands for all: they are mostly the same. */
+/** Shows only the first reason, because they are usually the same. */
 const inShort = ([first = '', ...more]: readonly string[]): string =>
-  more.length === 0 ? first : `${first} Nor can ${more.length} more.`
+  more.length === 0 ? first : `${first} ${more.length} more also failed.`
 
 const rankOf = ({ manager, state, availability }: SwarmNode): number =>
   (manager === null ? 2 : 0) + (state === 'ready' ? 0 : 4) + (availability === 'active' ? 0 : 1)
 
-/**
- * GET /info, /nodes; and a look at those who may help, over their links. Errors: `swarm.oldAddress` where nobody can;
- * `engine.conflict` where the manager tells its present address by now.
- */
+/** Throws `swarm.oldAddress` if no node can help, or `engine.conflict` if the address is already current. */
 export async function readRenewScene(
   engine: Engine,
   action: RenewAction,
@@ -48,12 +45,12 @@ export async function readRenewScene(
   ])
   const old = all.find((each) => each.nodeId === node.id)
   if (old === undefined || nodeId === null) {
-    throw new AppError('engine.conflict', `${node.hostname} tells other managers its present address.`, {
-      hint: 'There is nothing to renew.',
+    throw new AppError('engine.conflict', `${node.hostname} already advertises its current address.`, {
+      hint: 'No update is needed.',
     })
   }
   if (isIP(hostOf(old.told)) === 0 || isIP(hostOf(old.now)) === 0) {
-    throw new AppError('engine.invalid', `${old.told} or ${old.now} is no IP address.`)
+    throw new AppError('engine.invalid', `${old.told} or ${old.now} is not an IP address.`)
   }
   const helpers = nodes
     .filter(({ id, manager }) => id !== node.id && manager?.reachability !== 'unreachable')
@@ -67,14 +64,18 @@ export async function readRenewScene(
     failures.push(`${each.hostname}: ${why}`)
   }
   throw failures.length === 0
-    ? new AppError('swarm.oldAddress', `No other machine is in the swarm to help ${node.hostname}.`, {
-        hint: 'Let one join as a worker first, with the line on the Cluster page.',
+    ? new AppError('swarm.oldAddress', `Updating the address of ${node.hostname} requires a second node.`, {
+        hint: 'Add a worker first, using the join command on the Cluster page.',
       })
-    : new AppError('swarm.oldAddress', `No other machine can help ${node.hostname}. ${inShort(failures)}`, {
-        hint: 'Repair the link to one of them on its page, under Machine; a worker needs root there.',
-      })
+    : new AppError(
+        'swarm.oldAddress',
+        `No other node can be used to update the address of ${node.hostname}. ${inShort(failures)}`,
+        {
+          hint: 'Open one of those nodes and fix its connection. On a worker, Swarmdeck also needs root access.',
+        },
+      )
 
-  /** Why it cannot help; null where it can. */
+  /** Returns the reason that a node cannot be the helper, or null if it can. */
   async function unfit(id: string, forTheTime: boolean): Promise<string | null> {
     const reach = await reachOf(tools, id, signal)
     if (reach.kind === 'failed') return reach.error.message
@@ -82,7 +83,7 @@ export async function readRenewScene(
     try {
       const shell = await (await tools.nodeHost(id, signal)).shell(signal)
       const { code } = await shell.run(`command -v ${detourTool(old?.told ?? '')}`, { signal, asRoot: true })
-      return code === 0 ? null : 'it has no iptables.'
+      return code === 0 ? null : 'iptables is not installed.'
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error
       return error.message

@@ -1,4 +1,3 @@
-// An engine that answers while its part in the swarm does not run: only such a one is restarted.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
 import { restartAnswer } from '../../../testing/cluster/restartFixture.ts'
@@ -20,7 +19,7 @@ beforeEach(async () => {
 })
 afterEach(() => fake.close())
 
-it('is restarted by its machine itself; what it says then is told', async () => {
+it('restarts Docker with a detached job and reports the resulting state', async () => {
   const { follow } = await startEngine(action, tools, signal)
   if (follow.kind !== 'steps') throw new Error(`followed as ${follow.kind}`)
   const around = { engine: async () => fake.engine, state: () => sampleState({}) }
@@ -30,13 +29,13 @@ it('is restarted by its machine itself; what it says then is told', async () => 
   expect(host.ran.map(({ script }) => script).filter((each) => each.includes('detach guard'))).toHaveLength(1)
 })
 
-it('is told of before, with what else stops there', async () => {
+it('previews the restart', async () => {
   const { title, consequences } = await startEnginePreview(action, tools, signal)
-  expect(title).toBe('Restart the engine of node2?')
-  expect(consequences[0]?.text).toBe('The engine of node2 stops and starts.')
+  expect(title).toBe('Restart Docker on node2?')
+  expect(consequences[0]?.text).toBe('Docker restarts on node2.')
 })
 
-it.each(['active', 'locked'] as const)('is left alone where it is %s by then', async (state) => {
+it.each(['active', 'locked'] as const)('does not restart a node that is %s', async (state) => {
   fake.state = state
   await expect(startEngine(action, tools, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
   await expect(startEnginePreview(action, tools, signal)).rejects.toMatchObject({ code: 'engine.conflict' })

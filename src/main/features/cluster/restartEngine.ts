@@ -1,5 +1,5 @@
-// Restarting an engine that answers while its part in the swarm does not run. The machine does it by itself, whatever becomes
-// of the link, and starts again what ran there beside the swarm.
+// Restarts Docker on a node that responds but has dropped out of its swarm. The restart runs detached, so it
+// survives a lost connection. Standalone containers are restarted too.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { EngineDown } from './raftState/engineDown.ts'
@@ -13,43 +13,51 @@ import { dockerRootDir } from './engineBack.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 /**
- * The machine, where a restart may help. Errors: `engine.conflict` for an engine that takes part, or waits for its key;
- * `engine.failed` where how it is stopped is not known; `host.*`, `ssh.*`.
+ * Throws `engine.conflict` if the node is active or locked, `engine.failed` if its init system is unknown,
+ * `host.*` or `ssh.*`.
  */
 export async function restartable(host: Host, name: string, signal: AbortSignal): Promise<RaftMachine> {
   const engine = await host.engine(signal)
   const { state } = await readStanding(engine, signal)
   if (state !== 'error' && state !== 'pending') {
-    throw new AppError('engine.conflict', `A restart would not help ${name}: in the swarm it is ${state}.`, {
-      hint: 'Look at the managers again: it may have come back by itself.',
-    })
+    throw new AppError(
+      'engine.conflict',
+      `Restarting Docker would not help, because the swarm state of ${name} is “${state}”.`,
+      {
+        hint: 'Check the managers again. The node may have recovered.',
+      },
+    )
   }
   const machine = await lookAt(await host.shell(signal), await dockerRootDir(engine, signal), signal)
   stoppable(machine, name)
   return machine
 }
 
-/** Errors: as `restartable`. */
+/** Throws the errors of `checkRestartable`. */
 export async function restartPreview(host: Host, name: string, signal: AbortSignal): Promise<PreviewBody> {
   await restartable(host, name, signal)
   return {
-    title: `Restart the engine of ${name}?`,
+    title: `Restart Docker on ${name}?`,
     intro: `Docker is running, but this node has dropped out of the swarm.`,
     consequences: [
-      consequence('warn', `The engine of ${name} stops and starts.`, 'What runs there stops meanwhile.'),
+      consequence(
+        'warn',
+        `Docker restarts on ${name}.`,
+        'All containers on the node stop during the restart.',
+      ),
       ...(await plainStopping((each) => host.engine(each), name, signal)),
-      consequence('ok', 'Nothing that the swarm knows is lost.'),
+      consequence('ok', 'No swarm state is lost.'),
     ],
-    confirm: `Restart engine of ${name}`,
+    confirm: `Restart Docker on ${name}`,
     destructive: false,
     typedName: null,
-    note: 'It may say again why it takes no part: then that has to be corrected there first.',
+    note: 'If the node reports the same error afterward, fix the cause on the node first.',
   }
 }
 
 export interface Begun {
   readonly step: Step
-  /** What is known of the engine where this ended before its end. */
+  /** Describes Docker's state if the operation ends early. */
   readonly standing: () => string
 }
 
@@ -60,13 +68,13 @@ export function restarting(
 ): Begun {
   const down = new EngineDown(name, async (signal) => (await host(signal)).shell(signal))
   const step: Step = {
-    title: `Restart the engine of ${name}`,
+    title: `Restart Docker on ${name}`,
     take: (_, signal) => restart(down, machine, signal),
   }
-  return { step, standing: () => down.unsettledInWords ?? `The engine of ${name} runs` }
+  return { step, standing: () => down.unsettledInWords ?? `Docker is running on ${name}` }
 }
 
-/** Its machine stops and starts it by itself, whatever becomes of the link. @throws AppError `docker.notRunning`, as `stoppable` */
+/** Throws `docker.notRunning` and the errors of `requireDockerService`. */
 export async function* restart(
   down: EngineDown,
   machine: RaftMachine,
@@ -76,7 +84,7 @@ export async function* restart(
   yield* down.begin({ rootDir: machine.rootDir, service, ...changes.nothing }, signal)
   const reached = yield* down.follow('started', signal)
   yield* down.close(signal)
-  if (reached.kind === 'reached') return { state: 'done', detail: 'It was started again' }
+  if (reached.kind === 'reached') return { state: 'done', detail: 'Restarted' }
   if (reached.error !== null) throw reached.error
   return { state: 'stopped' }
 }

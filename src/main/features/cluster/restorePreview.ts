@@ -1,4 +1,4 @@
-// What putting a backup on the connected machine means: for what is there, for the other nodes, for what came after it.
+// Previews how a restore affects the connected node, the other nodes and changes made since the backup.
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
@@ -16,7 +16,7 @@ import type { PreviewBody } from '../../core/actions/define.ts'
 import { keyOf, type RestoreAction } from './restoreSwarm.ts'
 import type { ClusterTools } from './tools.ts'
 
-/** GET /info and a look at the machine. Errors: as the action itself, and those of its first step. */
+/** Throws the same errors as the action and its first step. */
 export async function restorePreview(
   engine: Engine,
   action: RestoreAction,
@@ -32,7 +32,7 @@ export async function restorePreview(
   stoppable(machine, name)
   const advertise = advertised(action.advertiseAddr, backup.nodeAddress, machine.addresses)
   if (advertise === null) {
-    throw new AppError('input.invalid', 'No address of this machine could be found.', {
+    throw new AppError('input.invalid', 'No address was found for this node.', {
       field: 'advertiseAddr',
     })
   }
@@ -45,44 +45,47 @@ export async function restorePreview(
       present(standing, machine, backup),
       ...(living === null ? others(advertise, backup) : []),
       ...(await expired(backup, tools, signal)),
-      consequence('warn', `The engine of ${name} stops and starts.`, 'What runs there stops meanwhile.'),
+      consequence(
+        'warn',
+        `Docker restarts on ${name}.`,
+        'All containers on the node stop during the restart.',
+      ),
       ...(await plainStopping(async () => engine, name, signal)),
       ...(backup.autolock && key !== null ? [autolocked(action, name)] : []),
       ...versions(engine, backup, name),
       consequence(
         'ok',
-        `Where it does not become the leader, ${name} gets back what it had.`,
-        `The machine itself puts it back and starts the engine; where the link breaks or Swarmdeck ends before, after ${trialSeconds / 60} minutes.`,
+        `If ${name} does not become the leader, the restore is rolled back.`,
+        `The node restores its previous state and starts Docker. If the connection drops or Swarmdeck exits, it does so after ${trialSeconds / 60} minutes.`,
       ),
     ],
     confirm: 'Restore backup',
     destructive: true,
     typedName: name,
-    note: 'What was there can be put back by hand from the folder it is kept in.',
+    note: 'The previous state is saved on the node, so you can restore it manually.',
   }
 }
 
 const lost = consequence(
   'bad',
-  'What was changed in the swarm since then is lost.',
-  'Services, secrets, configs, networks, nodes and join tokens are those of the backup.',
+  'All swarm changes since the backup are lost.',
+  'Services, secrets, configs, networks, nodes and join tokens revert to the backup.',
 )
 
-/** @param seenBy who sees a leader of the swarm that the backup is of */
 const rehearsal = (name: string, seenBy: string): Consequence[] => [
   consequence(
     'bad',
-    `That swarm still works: ${seenBy} sees its leader. ${name} gets a copy of it, for a rehearsal.`,
-    `Its services start on ${name} too, and use the same shares, databases and registries. Cut ${name} off from those first.`,
+    `That swarm is still running: ${seenBy} reports a leader. ${name} gets a test copy of it.`,
+    `Its services also start on ${name} and use the same shares, databases and registries. Isolate ${name} from those first.`,
   ),
   consequence(
     'warn',
-    'The nodes of that swarm stay in it.',
-    `Let none of them join ${name}. The copy ends with docker swarm leave --force there.`,
+    'The existing nodes stay in the original swarm.',
+    `Do not join them to ${name}. To delete the copy, run docker swarm leave --force on it.`,
   ),
 ]
 
-/** `2026-01-31 10:00 UTC`. */
+/** For example, `2026-01-31 10:00 UTC`. */
 const minute = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
 
 function present(
@@ -90,19 +93,19 @@ function present(
   machine: RaftMachine,
   backup: Backup,
 ): Consequence {
-  if (!machine.member) return consequence('ok', `${name} is in no swarm: nothing is replaced there.`)
-  const kept = `It is kept in ${machine.rootDir}, as swarm.before-restore and the time.`
+  if (!machine.member) return consequence('ok', `${name} is not in a swarm, so nothing is replaced.`)
+  const kept = `The current state is saved in ${machine.rootDir} as swarm.before-restore, with a timestamp.`
   if (swarmId === backup.swarmId) {
-    return consequence('warn', `What ${name} knows of this swarm now is replaced.`, kept)
+    return consequence('warn', `The current swarm state on ${name} is replaced.`, kept)
   }
   if (state === 'active' && manager) {
     return consequence(
       'bad',
-      `${name} leaves the swarm that it manages now.`,
-      `That swarm loses a manager, or ends where it is its last one. ${kept}`,
+      `${name} leaves the swarm that it currently manages.`,
+      `That swarm loses a manager, or is deleted if this is its last one. ${kept}`,
     )
   }
-  return consequence('bad', `${name} leaves the swarm that it is in now.`, kept)
+  return consequence('bad', `${name} leaves its current swarm.`, kept)
 }
 
 function others(advertise: string, backup: Backup): Consequence[] {
@@ -110,34 +113,34 @@ function others(advertise: string, backup: Backup): Consequence[] {
     return [
       consequence(
         'warn',
-        'The other nodes become its workers when they reach it.',
-        `It has the address they know, ${advertise}. Managers that still run lose what they decided since the backup; promote them again.`,
+        'The other nodes reconnect as workers.',
+        `This node keeps the address that they know, ${advertise}. Managers that are still running lose all changes since the backup and must be promoted again.`,
       ),
     ]
   }
-  const before = backup.nodeAddress === '' ? 'an address that the backup does not tell' : backup.nodeAddress
+  const before = backup.nodeAddress === '' ? 'an unknown address' : backup.nodeAddress
   return [
     consequence(
       'warn',
-      'The other nodes have to leave and join again.',
-      `They know it at ${before}; now it is reached at ${advertise}. What to run on each is in the log.`,
+      'The other nodes must leave and rejoin.',
+      `They expect the manager at ${before}, but it will be at ${advertise}. The log lists the commands to run on each node.`,
     ),
     consequence(
       'bad',
-      `Docker goes on telling other managers its old address${backup.nodeAddress === '' ? '' : `, ${before}`}.`,
-      `A manager that joins is sent there, and then there is no majority. So let machines join as workers first; then the Cluster page offers to renew the address. Restoring on a machine with the old one avoids this.`,
+      `Docker still gives other managers the old address${backup.nodeAddress === '' ? '' : `, ${before}`}.`,
+      `A new manager would be sent to that address, and the swarm would lose quorum. Add nodes as workers first, then update the address on the Cluster page. To avoid this, restore on a server that has the old address.`,
     ),
   ]
 }
 
-/** By the clock here; the machine's own decides once it is there. Errors: `backup.damaged`. */
+/** Uses this computer's clock. The restore itself uses the node's. Throws `backup.damaged`. */
 async function expired(
   { id }: Backup,
   { backups }: Pick<ClusterTools, 'backups'>,
   signal: AbortSignal,
 ): Promise<Consequence[]> {
   const pem = await archiveCertificate(backups.read(id, signal)).catch((error: unknown) => {
-    // Whether it is an archive at all is said by the first step.
+    // The first restore step reports an invalid archive.
     if (error instanceof AppError) throw error
     return ''
   })
@@ -146,7 +149,7 @@ async function expired(
     consequence(
       'warn',
       'The certificate in this backup has expired.',
-      'It gets a new one with the new cluster. Each node whose own has expired since, too, leaves by force and joins again.',
+      'The node gets a new one during the restore. Other nodes with expired certificates must leave with --force and rejoin.',
     ),
   ]
 }
@@ -154,8 +157,10 @@ async function expired(
 const autolocked = ({ key }: RestoreAction, name: string): Consequence =>
   consequence(
     'hold',
-    key === undefined ? 'The kept unlock key opens it.' : 'The unlock key opens it.',
-    `The key of ${name} lies open on its disk until it leads; then swarm locks it again.`,
+    key === undefined
+      ? 'The backup is decrypted with the saved unlock key.'
+      : 'The backup is decrypted with the unlock key.',
+    `The node key is stored unencrypted on ${name} until it becomes the leader and Swarm encrypts the key again.`,
   )
 
 function versions({ engineVersion }: Engine, backup: Backup, name: string): Consequence[] {
@@ -164,8 +169,8 @@ function versions({ engineVersion }: Engine, backup: Backup, name: string): Cons
   return [
     consequence(
       'warn',
-      `${name} runs an older engine than the one that wrote it.`,
-      `${engineVersion} instead of ${backup.engineVersion}: it may not read it.`,
+      `${name} runs an older Docker version than the one that made the backup.`,
+      `Docker ${engineVersion} may not be able to read state written by ${backup.engineVersion}.`,
     ),
   ]
 }

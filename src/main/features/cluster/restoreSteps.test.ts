@@ -1,4 +1,4 @@
-// A restore on a machine that is played: who undoes it when, and that nobody does once it may have worked.
+// A failed restore must be rolled back, but never once the node may have become the leader.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -33,7 +33,7 @@ const backup: Backup = {
 const machine = 'service systemd\nunit docker.service\nmember yes\naddress 10.0.0.11\n'
 const nodeKey = '-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n'
 
-/** It ends in 2027. */
+/** Expires in 2027. */
 const certificate = readFileSync(
   join(import.meta.dirname, '../../../testing/data/raft/locked-node.crt'),
   'utf8',
@@ -41,13 +41,12 @@ const certificate = readFileSync(
 
 let fake: FakeSwarm
 let host: FakeHost
-/** What the machine’s job says when it is asked. */
+/** The status that the fake job reports. */
 let status = ''
-/** What was asked of the machine and its engine that changes something, in order. */
+/** The write requests sent to the node, in order. */
 let asked: string[] = []
-/** What the job says once it was told to keep the state. */
 let afterKeep = 'started'
-/** The other connections that led to the swarm of the backup. */
+/** Other connections to the backed-up swarm. */
 let elsewhere: Array<{ name: string; engine: Engine }> = []
 
 beforeEach(async () => {
@@ -71,7 +70,7 @@ function answer(script: string): string {
   if (script.includes('mktemp')) return '/var/lib/docker/swarmdeck-abcdef\n'
   if (script.includes('detach guard')) {
     asked.push('begin a job')
-    // The first one has a trial, what puts back has none.
+    // The restore job has a trial period, but the rollback job does not.
     status = asked.filter((each) => each === 'begin a job').length === 1 ? 'trying' : 'started'
   }
   if (script.endsWith(keepScript)) {
@@ -91,7 +90,7 @@ function answer(script: string): string {
   return script.includes('cat "$dir/new/swarm/certificates') ? nodeKey : ''
 }
 
-/** Takes all steps; stops as soon as the one titled so is under way. */
+/** @param stopAt the title of the step during which to stop */
 async function taken(
   stopAt?: string,
 ): Promise<{ readonly last: StepSighting; readonly log: string; readonly error: unknown }> {
@@ -123,52 +122,52 @@ async function taken(
   } catch (failure) {
     error = failure
   }
-  if (last === undefined) throw new Error('nothing was seen')
+  if (last === undefined) throw new Error('no status was reported')
   return { last, log, error }
 }
 
-it('starts the engine in no swarm, and has the machine keep the state just before that may lead', async () => {
+it('starts Docker outside the swarm and commits just before forcing a new cluster', async () => {
   const { last } = await taken()
-  expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('which leads it') })
+  expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('as its leader') })
   expect(asked).toEqual(['start it in no swarm', 'begin a job', 'keep it', 'force a new cluster'])
 })
 
-it('forces nothing where the machine has put back what it had by then', async () => {
-  afterKeep = 'failed Swarmdeck was not heard of for 5 minutes'
+it('does not force a new cluster if the node has already rolled back', async () => {
+  afterKeep = 'failed Swarmdeck did not confirm the change within 5 minutes'
   const { error } = await taken()
   expect(error).toMatchObject({
-    message: expect.stringMatching(/not heard of for 5 minutes.*node1 is as it was before/),
+    message: expect.stringMatching(/within 5 minutes.*node1 is unchanged/),
   })
   expect(asked).toEqual(['start it in no swarm', 'begin a job', 'keep it'])
 })
 
-it('stopped while the engine starts has the machine undo it itself', async () => {
-  const { last } = await taken('Wait for the engine of node1')
+it('lets the job roll back if stopped while Docker starts', async () => {
+  const { last } = await taken('Wait for Docker on node1')
   expect(last).toMatchObject({
     state: 'stopped',
-    detail: expect.stringContaining('node1 is as it was before'),
+    detail: expect.stringContaining('node1 is unchanged'),
   })
   expect(asked).toEqual(['start it in no swarm', 'begin a job', 'undo it'])
 })
 
-it('puts back what was there where the engine refuses to go on alone', async () => {
+it('restores the previous state if Docker rejects the new cluster', async () => {
   fake.intercept = ({ path }) =>
     path === '/swarm/init'
       ? { status: 400, body: { message: 'must specify a listening address' } }
       : undefined
   const { error } = await taken()
-  expect(error).toMatchObject({ message: expect.stringContaining('node1 is as it was before') })
+  expect(error).toMatchObject({ message: expect.stringContaining('node1 is unchanged') })
   expect(asked).toEqual(['start it in no swarm', 'begin a job', 'keep it', 'begin a job'])
 })
 
-describe('while the swarm of the backup still works', () => {
+describe('while the backed-up swarm is still running', () => {
   let prod: FakeSwarm
   beforeEach(async () => {
     prod = await fakeSwarm()
     elsewhere = [{ name: 'prod', engine: prod.engine }]
   })
   afterEach(() => prod.close())
-  /** As its engine answers GET /info. */
+  /** Makes GET /info report a manager at this address. */
   const managedAt = (address: string): void => {
     prod.intercept = ({ path }) =>
       path === '/info'
@@ -187,19 +186,19 @@ describe('while the swarm of the backup still works', () => {
         : undefined
   }
 
-  it('makes a copy on a spare machine, and sends none of its nodes there', async () => {
+  it('restores a test copy on a spare server without telling nodes to join it', async () => {
     managedAt('10.0.0.9')
     fake.nodes.set('node9', managerNode('node9'))
     const { log } = await taken()
     expect(asked).toContain('force a new cluster')
-    expect(log).toContain('prod sees its leader. Its nodes stay there')
+    expect(log).toContain('prod reports a leader. Leave its nodes as they are')
     expect(log).not.toContain('docker swarm join')
   })
 
-  it('changes nothing on a machine that its managers know', async () => {
+  it('changes nothing on one of its managers', async () => {
     managedAt('10.0.0.11')
     const { error } = await taken()
-    expect(error).toMatchObject({ message: expect.stringContaining('still works: prod sees its leader') })
+    expect(error).toMatchObject({ message: expect.stringContaining('still running: prod reports a leader') })
     expect(asked).toEqual([])
   })
 })

@@ -1,5 +1,5 @@
-// Putting a backup in the place of a machine's part in its swarm, step by step. What was there is kept, and put back where
-// the machine does not become the only manager of the restored swarm.
+// The steps that replace a node's swarm state with a backup. The previous state is saved, and is put back if the
+// node does not become the only manager of the restored swarm.
 import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
@@ -29,10 +29,10 @@ import type { ClusterTools } from './tools.ts'
 
 export interface RestoreScene {
   readonly backup: Backup
-  /** Where the machine stands before. */
+  /** The node's swarm membership before the restore. */
   readonly standing: Standing
   readonly key: string | null
-  /** As asked for; undefined for the fitting one. */
+  /** Chosen automatically if undefined. */
   readonly advertise: string | undefined
 }
 
@@ -40,12 +40,12 @@ interface Found {
   readonly machine: RaftMachine
   readonly service: EngineService
   readonly advertise: string
-  /** Who sees a leader of the swarm that the backup is of: this is a rehearsal beside it. Null where nobody does. */
+  /** The connection that reports the original swarm as running, which makes this a test restore. Usually null. */
   readonly living: string | null
 }
 
 const spareBytes = 32 * 1024 * 1024
-/** Also on a machine that is busy. */
+/** Generous enough for a busy node. */
 const startMs = 3 * 60_000
 
 export function restoreSteps(
@@ -63,18 +63,18 @@ export function restoreSteps(
   const keptAs = `swarm.before-restore-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`
   let found: Found | null = null
   let isFit: Fitted | null = null
-  /** How far it is: the state lies there, and is it the present one. */
+  /** True while the backup is in place of the previous state. */
   let replaced = false
   let leads = false
   const known = (): Found => {
-    if (found === null) throw new AppError('internal', 'The machine was not looked at.')
+    if (found === null) throw new AppError('internal', 'The node has not been inspected.')
     return found
   }
 
   const check: Step = {
     title: `Check ${name} and the backup`,
     async *take(_, signal) {
-      yield { detail: `Looking at ${name}` }
+      yield { detail: `Checking ${name}` }
       const machine = yield* lookedAt(engine, shell, signal)
       const service = stoppable(machine, name)
       yield { detail: 'Reading the backup' }
@@ -82,36 +82,36 @@ export function restoreSteps(
       roomFor(machine, unpacked + backup.bytes + spareBytes, name)
       const advertise = advertised(asked, backup.nodeAddress, machine.addresses)
       if (advertise === null) {
-        throw new AppError('input.invalid', `No address of ${name} could be found.`, {
+        throw new AppError('input.invalid', `No address was found for ${name}.`, {
           field: 'advertiseAddr',
           hint: 'Enter the address at which the other nodes will reach it.',
         })
       }
-      yield { detail: 'Looking whether its swarm still works' }
+      yield { detail: 'Checking whether the original swarm is still running' }
       const place = { backup, standing, advertise }
       const living = await livingSwarm(place, await engine(signal), tools, signal)
       found = { machine, service, advertise, living }
-      return { state: 'done', detail: `${preciseBytes(unpacked)}; the others will reach it at ${advertise}` }
+      return { state: 'done', detail: `${preciseBytes(unpacked)}; the node will advertise ${advertise}` }
     },
   }
   const send: Step = {
-    title: `Send the backup to ${name} and unpack it`,
+    title: `Upload the backup to ${name} and unpack it`,
     async *take(_, signal) {
       const { machine, advertise } = known()
       const place = await down.place(machine.rootDir, signal)
       const read = (each: AbortSignal) => backups.read(backup.id, each)
       yield* sent(place, 'archive', backup, read, { signal, limitMs: awayMs })
-      yield { detail: 'Unpacking it' }
+      yield { detail: 'Unpacking' }
       await unpack(place, signal)
       isFit = await fit(place, { own: machine.addresses, advertise, key }, signal)
       return {
         state: 'done',
-        detail: `Its checksum is right${isFit.locked ? '; the unlock key opens it' : ''}`,
+        detail: `Checksum verified${isFit.locked ? '; unlock key accepted' : ''}`,
       }
     },
   }
   const replace: Step = {
-    title: `Put it in place, with the engine of ${name} down`,
+    title: `Stop Docker on ${name} and replace the swarm state`,
     async *take(_, signal) {
       const { machine, service } = known()
       yield* down.begin({ rootDir: machine.rootDir, service, ...changes.replace(keptAs) }, signal)
@@ -128,7 +128,7 @@ export function restoreSteps(
     },
   }
   const start: Step = {
-    title: `Wait for the engine of ${name}`,
+    title: `Wait for Docker on ${name}`,
     async *take(_, signal) {
       const isUp = ({ state }: Standing): boolean => state === 'inactive'
       yield* untilStanding(isUp, { engine, name, key: '', signal, limitMs: startMs })
@@ -138,7 +138,7 @@ export function restoreSteps(
   const force: Step = {
     title: onlyManagerTitle(name),
     async *take(_, signal) {
-      // Before, not after: from here on the machine may lead at any moment, and must not undo that should this program end.
+      // Commit first. The node may become the leader at any moment, and must not roll back if Swarmdeck then exits.
       const kept = yield* down.keep(signal)
       if (kept.kind === 'running') {
         replaced = false
@@ -148,11 +148,11 @@ export function restoreSteps(
       yield* beginNewCluster(cluster(), signal)
       leads = true
       if (isFit?.locked === true && key !== null) yield* keptAgain(backup, key, tools)
-      return { state: 'done', detail: 'It leads a swarm of its own' }
+      return { state: 'done', detail: 'The node is the leader' }
     },
   }
   const list: Step = {
-    title: 'Wait until its nodes and services are listed',
+    title: 'Wait for the node and service lists',
     async *take(_, signal) {
       const { others, services, known: told } = yield* untilLeading({ name, engine }, signal)
       const { advertise, living } = known()
@@ -165,18 +165,21 @@ export function restoreSteps(
         living === null
           ? [...words, ...oldAddressInWords(name, told, advertise)]
           : rehearsalInWords(name, living)
-      yield { detail: 'They are listed', log }
+      yield { detail: 'Nodes and services are available', log }
       return { state: 'done', detail: `${services} services, ${others.length} other nodes` }
     },
   }
   const settle: Step = {
-    title: 'Leave the machine tidy',
+    title: 'Clean up',
     always: true,
     async *take(_, signal) {
       const undone = replaced || down.unsettled ? yield* settled(signal) : 'Nothing was changed'
       if (leads && isFit?.locked === true) yield* lockedAgain(shell, known().machine.rootDir, name, signal)
       const isGone = yield* down.close(signal)
-      return { state: 'done', detail: isGone ? undone : `${undone}; what was sent goes by itself in a while` }
+      return {
+        state: 'done',
+        detail: isGone ? undone : `${undone}; the uploaded files will be deleted automatically`,
+      }
     },
   }
   const steps = [check, send, replace, start, force, list, settle]
@@ -187,14 +190,12 @@ export function restoreSteps(
     })),
     leftovers: () => down.leftovers,
     closing: {
-      done: () => `Restored the swarm of ${backup.connectionName} on ${name}, which leads it`,
+      done: () => `Restored the swarm of ${backup.connectionName} with ${name} as its leader`,
       standing: () => {
-        if (leads) return `${name} leads the restored swarm`
+        if (leads) return `${name} is the leader of the restored swarm`
         const open = down.unsettledInWords
         if (open !== null) return open
-        return replaced
-          ? `${name} has the restored state, but does not lead it`
-          : `${name} is as it was before`
+        return replaced ? `${name} has the restored state, but is not the leader` : `${name} is unchanged`
       },
     },
   }
@@ -205,22 +206,21 @@ export function restoreSteps(
     return { name, engine, advertise, listen, dataPath, autolock: locked || backup.autolock, outside: true }
   }
 
-  /** The state that leads stays; any other is put back. @returns what was done, one clause */
+  /** Returns a short result message. */
   async function* settled(signal: AbortSignal): AsyncGenerator<Glimpse, string> {
-    if (leads) return 'What was sent is deleted there'
-    yield { detail: 'Putting back what was there', log: ['Putting back what was there'] }
+    if (leads) return 'Uploaded files deleted'
+    yield { detail: 'Restoring the previous state', log: ['Restoring the previous state'] }
     const { machine, service } = known()
     yield* down.takeBack({ rootDir: machine.rootDir, service, ...changes.putBack(keptAs) }, signal)
     replaced = false
-    return 'What was there is back, and the engine runs'
+    return 'The previous state is restored, and Docker is running'
   }
 }
 
-// A restored swarm is locked with the unlock key of its backup, whatever key it had before.
-
 /**
- * Where the user has this swarm's key kept, it is the one that opened the backup from now on. That of a swarm to which
- * another connection leads stays: this may be a rehearsal beside it. Never throws: the swarm runs.
+ * A restored swarm uses the backup's unlock key, so that key replaces any saved one. If another connection points
+ * to the same swarm, this may be a test restore, and the key is saved only as a fallback. Never throws, because
+ * the restore has already succeeded.
  */
 export async function* keptAgain(
   backup: Pick<Backup, 'id' | 'swarmId'>,
@@ -229,14 +229,15 @@ export async function* keptAgain(
 ): AsyncGenerator<Glimpse> {
   if (backupKeys.of(backup) === null) return
   try {
-    // First with the backup: it has proven to open that one.
+    // Save it for the backup first, since it is now known to be the right key.
     await backupKeys.keep(backup, key)
     const { swarmId } = backup
     if (unlockKeys.kept(swarmId) !== null && elsewhere(swarmId).length > 0) {
       await unlockKeys.keepBeside(swarmId, key)
     } else await unlockKeys.keep(swarmId, key)
   } catch {
-    const detail = 'The unlock key could not be kept: show it and put it in a safe place'
+    const detail =
+      'The unlock key could not be saved; view it on the Cluster page and store it somewhere safe'
     yield { detail, log: [detail] }
   }
 }

@@ -1,4 +1,4 @@
-// Putting a backup on the connected machine: which one, with which key.
+// Validates and starts the restore of a backup on the connected node.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,7 +12,7 @@ import type { ClusterTools } from './tools.ts'
 
 export type RestoreAction = ActionOf<'swarm.restore'>
 
-/** The key of the backup's time: given, or kept. Null where it had no autolock. Errors: `input.invalid` at `key`. */
+/** Prefers the given key to the saved one. Throws `input.invalid` if a required key is missing. */
 export function keyOf(
   backup: Pick<Backup, 'id' | 'autolock' | 'swarmId'>,
   given: string | undefined,
@@ -25,7 +25,7 @@ export function keyOf(
   return key
 }
 
-/** GET /info. Errors: `backup.notFound`, `backup.damaged`, `input.invalid` without the key. All else are the steps. */
+/** Throws `backup.notFound`, `backup.damaged` or `input.invalid`. All other errors come from the steps. */
 export async function restore(
   engine: Engine,
   action: RestoreAction,

@@ -1,4 +1,4 @@
-// A new root CA for the swarm: the managers then renew every node's certificate by themselves.
+// Rotates the swarm's root CA. The managers then renew every node certificate automatically.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readCaRotation } from '../../core/state/caRotation.ts'
@@ -8,7 +8,7 @@ import { changeSwarm } from './rawSwarm.ts'
 
 export type RotateCaAction = ActionOf<'swarm.rotateCa'>
 
-/** POST /swarm/update with CAConfig.ForceRotate one higher, as `docker swarm ca --rotate` does. */
+/** Increments CAConfig.ForceRotate, as `docker swarm ca --rotate` does. */
 export async function rotateCa(
   engine: Engine,
   action: RotateCaAction,

@@ -1,4 +1,4 @@
-// A new join token for a role; whoever may see it asks for it.
+// Rotates a join token. The result does not contain the new token, which is requested separately.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
@@ -7,7 +7,6 @@ import { changeSwarm, unchanged } from './rawSwarm.ts'
 
 export type RotateTokenAction = ActionOf<'swarm.rotateToken'>
 
-/** POST /swarm/update?rotateWorkerToken=true or rotateManagerToken=true. */
 export async function rotateToken(
   engine: Engine,
   action: RotateTokenAction,
@@ -21,7 +20,7 @@ export async function rotateToken(
   const before = await changeSwarm(engine, unchanged, rotation, signal)
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
-    follow: { kind: 'nothing', detail: `The token before lets no more ${action.role}s join` },
+    follow: { kind: 'nothing', detail: `The previous ${action.role} token no longer works` },
     warnings: [],
     undo: null,
     action,

@@ -1,4 +1,3 @@
-// Rotating join tokens and the CA: nothing else changes, and it is said before what holds it up.
 import { describe, expect, it } from 'vitest'
 import { made, preview, run, texts, updates } from '../../../testing/cluster/swarmActionFixture.ts'
 import { managerNode, startingSpec } from '../../../testing/engine/swarmObjects.ts'
@@ -7,10 +6,10 @@ describe('rotating', () => {
   it.each([
     ['worker', 'version=10&rotateWorkerToken=true'],
     ['manager', 'version=10&rotateManagerToken=true'],
-  ] as const)('the token of %ss changes nothing else', async (role, query) => {
+  ] as const)('the %s token changes nothing else', async (role, query) => {
     const on = await made()
     expect(texts(await preview(on, { kind: 'swarm.rotateToken', role }))).toEqual([
-      'Nodes in the swarm stay in it.',
+      'Existing nodes are not affected.',
       `The old ${role} token stops working.`,
     ])
     await run(on, { kind: 'swarm.rotateToken', role })
@@ -18,7 +17,7 @@ describe('rotating', () => {
     expect(updates(on)[0]?.body).toEqual(startingSpec())
   })
 
-  it('the CA asks for one rotation more and is followed from there', async () => {
+  it('the CA increments ForceRotate and tracks that rotation', async () => {
     const on = await made({
       spec: { ...startingSpec(), CAConfig: { NodeCertExpiry: 7776e12, ForceRotate: 2, New: 1 } },
     })
@@ -27,12 +26,12 @@ describe('rotating', () => {
     expect(accepted.follow).toEqual({ kind: 'caRotates', round: 3, issuerBefore: 'issuer' })
   })
 
-  it('the CA says before which nodes hold it up', async () => {
+  it('the CA previews which nodes would block it', async () => {
     const on = await made({ nodes: [managerNode('node1'), managerNode('node2', false)] })
     expect(texts(await preview(on, { kind: 'swarm.rotateCa' }))).toEqual([
-      '2 nodes get a certificate of a new root.',
-      'node2 is not ready and holds it up.',
-      'Both join tokens change once it is done.',
+      '2 nodes get a certificate from a new root CA.',
+      'node2 is not ready and blocks the rotation.',
+      'Both join tokens change when the rotation finishes.',
     ])
   })
 })

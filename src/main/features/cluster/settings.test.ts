@@ -1,4 +1,3 @@
-// Settings: only what was touched is sent, and what others did meanwhile is respected.
 import { describe, expect, it } from 'vitest'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { swarmSettings } from '../../../shared/model/swarm.ts'
@@ -9,7 +8,7 @@ import { startingSpec } from '../../../testing/engine/swarmObjects.ts'
 const was = swarmSettings.parse(settingsOf(startingSpec()))
 
 describe('changing the settings', () => {
-  it('touches those only: every other field survives, known or not', async () => {
+  it('preserves all other fields, including unknown ones', async () => {
     const on = await made()
     const settings = {
       ...was,
@@ -40,7 +39,7 @@ describe('changing the settings', () => {
     expect(on.spec).toMatchObject({ CAConfig: { NodeCertExpiry: 157_680_000_000_000_000 } })
   })
 
-  it('keeps what someone else changed meanwhile, and refuses what both changed', async () => {
+  it('keeps concurrent changes to other settings and rejects conflicting ones', async () => {
     const on = await made()
     on.spec = { ...startingSpec(), Orchestration: { TaskHistoryRetentionLimit: 9 } }
     await run(on, { kind: 'swarm.settings', settings: { ...was, heartbeatSeconds: 7 }, from: was })
@@ -58,7 +57,7 @@ describe('changing the settings', () => {
     expect(updates(on)).toHaveLength(1)
   })
 
-  it('reads again and re-applies where it came too late', async () => {
+  it('rereads and reapplies after a version conflict', async () => {
     const on = await made()
     let once = true
     on.intercept = ({ path }) => {
@@ -77,7 +76,7 @@ describe('changing the settings', () => {
     expect(updates(on).map(({ query }) => query.get('version'))).toEqual(['10', '11'])
   })
 
-  it('keeps the options of an external CA that stays, and can be undone where the engine fills in its root', async () => {
+  it('keeps the options of an existing external CA, and can be undone if Docker fills in the root', async () => {
     const old = { Protocol: 'cfssl', URL: 'https://old.example/', CACert: 'PEM', Options: { a: 'b' } }
     const on = await made({
       spec: { ...startingSpec(), CAConfig: { NodeCertExpiry: 7776e12, ExternalCAs: [old] } },
@@ -106,7 +105,7 @@ describe('changing the settings', () => {
     })
   })
 
-  it('offers no undo to what could not be asked for here', async () => {
+  it('offers no undo if the previous value is out of range', async () => {
     const on = await made({ spec: { ...startingSpec(), Dispatcher: { HeartbeatPeriod: 1000 } } })
     const from = { ...was, heartbeatSeconds: 1e-6 }
     const accepted = await run(on, {
@@ -118,7 +117,7 @@ describe('changing the settings', () => {
     expect(action.safeParse(accepted.action).success).toBe(true)
   })
 
-  it('tells before what each change means', async () => {
+  it('previews the effect of each change', async () => {
     const on = await made()
     const shown = await preview(on, {
       kind: 'swarm.settings',
@@ -128,18 +127,18 @@ describe('changing the settings', () => {
     expect(shown.consequences).toEqual([
       {
         tone: 'hold',
-        text: '2 ended tasks are kept for each replica.',
-        detail: 'from 5. Older ones and their logs are removed.',
+        text: '2 stopped tasks are kept for each replica.',
+        detail: 'Previously 5. Older tasks and their logs are removed.',
       },
       {
         tone: 'warn',
-        text: 'Nodes report every 1 second.',
-        detail: 'from 5 seconds. So short, a busy node is taken for one that is down.',
+        text: 'Nodes send a heartbeat every 1 second.',
+        detail: 'Previously 5 seconds. With such a short interval, a busy node may be marked as down.',
       },
       {
         tone: 'hold',
         text: 'New node certificates are valid for 30 days.',
-        detail: 'from 90 days. Each node gets one at its next renewal; until then it keeps the one it has.',
+        detail: 'Previously 90 days. Each node keeps its current certificate until the next renewal.',
       },
     ])
     expect(texts(await preview(on, { kind: 'swarm.settings', settings: was, from: was }))).toEqual([
@@ -147,7 +146,7 @@ describe('changing the settings', () => {
     ])
   })
 
-  it('passes on why the engine refuses', async () => {
+  it('reports the error if Docker rejects the change', async () => {
     const message = 'rpc error: code = InvalidArgument desc = minimum certificate expiry time is: 1h0m0s'
     const on = await made({
       intercept: ({ path }) => (path === '/swarm/update' ? { status: 400, body: { message } } : undefined),
@@ -164,7 +163,7 @@ it.each([
   { kind: 'swarm.rotateUnlockKey' },
   { kind: 'swarm.rotateCa' },
   { kind: 'swarm.settings', settings: was },
-] satisfies ActionInput[])('$kind says of an engine in no swarm that it is in none', async (input) => {
+] satisfies ActionInput[])('$kind fails with swarm.none outside a swarm', async (input) => {
   const on = await made({ state: 'inactive' })
   await expect(run(on, input)).rejects.toMatchObject({ code: 'swarm.none' })
   await expect(preview(on, input)).rejects.toMatchObject({ code: 'swarm.none' })
@@ -177,6 +176,6 @@ it.each([
   [90, '90 seconds'],
   [60, '1 minute'],
   [0.5, '0.5 seconds'],
-])('%d seconds read as %s', (seconds, text) => {
+])('formats %d seconds as %s', (seconds, text) => {
   expect(durationInWords(seconds)).toBe(text)
 })

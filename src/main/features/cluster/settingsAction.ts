@@ -1,4 +1,3 @@
-// Changing the settings of a swarm.
 import { isDeepStrictEqual } from 'node:util'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { swarmSettings, type SwarmSettings } from '../../../shared/model/swarm.ts'
@@ -11,8 +10,8 @@ import { mergedSettings, settingKeys, settingsOf, withSettings } from './swarmSe
 export type SettingsAction = ActionOf<'swarm.settings'>
 
 /**
- * POST /swarm/update with only what differs changed. Errors: `engine.conflict` where a setting is another than `from`
- * by now, and not as wished either; `engine.invalid`.
+ * Updates only the changed settings. Throws `engine.invalid`, or `engine.conflict` if someone else has changed
+ * one of them to a different value.
  */
 export async function changeSettings(
   engine: Engine,
@@ -27,7 +26,7 @@ export async function changeSettings(
     signal,
   )
   const was = settingsOf(before.Spec)
-  // Read again: the engine fills in the root of an external CA that came without one.
+  // Read again, because Docker fills in the root certificate of an external CA that has none.
   const is = settingsOf((await readSwarm(engine, signal)).Spec)
   const changed = changedSettings(was, is)
   return {
@@ -45,7 +44,7 @@ export async function changeSettings(
 export const changedSettings = (was: SwarmSettings, is: SwarmSettings): (keyof SwarmSettings)[] =>
   settingKeys.filter((key) => !isDeepStrictEqual(was[key], is[key]))
 
-/** Null where the CLI had set what cannot be asked for here. */
+/** Returns null if the previous settings, set through the CLI, are outside the range that Swarmdeck accepts. */
 function back(was: SwarmSettings, is: SwarmSettings): Accepted['undo'] {
   const settings = asked(was)
   return settings === null ? null : { kind: 'swarm.settings', settings, from: is }

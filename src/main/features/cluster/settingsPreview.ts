@@ -1,4 +1,3 @@
-// What changing the settings of a swarm would do, setting by setting.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmSettings } from '../../../shared/model/swarm.ts'
@@ -9,7 +8,7 @@ import { readSwarm } from './rawSwarm.ts'
 import { changedSettings, type SettingsAction } from './settingsAction.ts'
 import { inWords, mergedSettings, settingsOf } from './swarmSettings.ts'
 
-/** GET /swarm. Errors: `engine.conflict` where a setting is another than `from` by now. */
+/** Throws `engine.conflict` if someone else has changed one of the edited settings. */
 export async function settingsPreview(
   engine: Engine,
   action: SettingsAction,
@@ -19,7 +18,7 @@ export async function settingsPreview(
   const to = mergedSettings(was, action)
   const changed = changedSettings(was, to)
   return {
-    title: 'Change the settings of the swarm?',
+    title: 'Change the swarm settings?',
     intro: '',
     consequences:
       changed.length === 0
@@ -28,53 +27,53 @@ export async function settingsPreview(
     confirm: 'Change settings',
     destructive: false,
     typedName: null,
-    note: changed.length === 0 ? null : 'Can be undone by setting them back.',
+    note: changed.length === 0 ? null : 'You can change them back at any time.',
   }
 }
 
 function effectOf(key: keyof SwarmSettings, was: SwarmSettings, to: SwarmSettings): Consequence {
-  const from = `from ${inWords(key, was)}`
+  const from = `Previously ${inWords(key, was)}`
   const now = inWords(key, to)
   switch (key) {
     case 'taskHistory':
       return to.taskHistory === -1
-        ? consequence('hold', 'Every ended task is kept.', `${from}. Their number grows without end.`)
+        ? consequence('hold', 'All stopped tasks are kept.', `${from}. The task history grows without limit.`)
         : consequence(
             'hold',
-            `${now} ended tasks are kept for each replica.`,
+            `${now} stopped tasks are kept for each replica.`,
             to.taskHistory < was.taskHistory || was.taskHistory === -1
-              ? `${from}. Older ones and their logs are removed.`
+              ? `${from}. Older tasks and their logs are removed.`
               : `${from}.`,
           )
     case 'heartbeatSeconds':
       return to.heartbeatSeconds < 2
         ? consequence(
             'warn',
-            `Nodes report every ${now}.`,
-            `${from}. So short, a busy node is taken for one that is down.`,
+            `Nodes send a heartbeat every ${now}.`,
+            `${from}. With such a short interval, a busy node may be marked as down.`,
           )
         : consequence(
             to.heartbeatSeconds > 30 ? 'warn' : 'ok',
-            `Nodes report every ${now}.`,
-            `${from}. One that is lost is noticed after about three of these.`,
+            `Nodes send a heartbeat every ${now}.`,
+            `${from}. A node is marked as down after about three missed heartbeats.`,
           )
     case 'snapshotInterval':
       return consequence('ok', `The managers take a snapshot every ${now} log entries.`, `${from}.`)
     case 'keepOldSnapshots':
-      return consequence('ok', `They keep ${now} older snapshots.`, `${from}.`)
+      return consequence('ok', `The managers keep ${now} older snapshots.`, `${from}.`)
     case 'certificateSeconds':
       return consequence(
         'hold',
         `New node certificates are valid for ${now}.`,
-        `${from}. Each node gets one at its next renewal; until then it keeps the one it has.`,
+        `${from}. Each node keeps its current certificate until the next renewal.`,
       )
     case 'externalCas':
       return to.externalCas.length === 0
-        ? consequence('hold', 'The swarm’s own CA signs certificates again.', `${from}.`)
+        ? consequence('hold', 'The swarm’s built-in CA signs certificates again.', `${from}.`)
         : consequence(
             'warn',
             `Node certificates are signed by ${now}.`,
-            `${from}. While it does not answer, no node can join and none can renew.`,
+            `${from}. While the CA is unavailable, nodes cannot join or renew their certificates.`,
           )
     default:
       return assertNever(key)

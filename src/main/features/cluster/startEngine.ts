@@ -1,4 +1,4 @@
-// Starting the engine of a manager whose machine answers, or starting it again: over its link, which needs no swarm.
+// Starts or restarts Docker on a manager through its node connection, which works without quorum.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
@@ -17,23 +17,23 @@ import { pause } from '../../../shared/util/pause.ts'
 
 export type StartEngineAction = ActionOf<'swarm.startEngine'>
 
-/** An engine without a majority takes half a minute until it answers; milliseconds. */
+/** Without quorum, Docker takes about 30 s to respond. */
 const answerMs = 2 * 60_000
 const logMs = 10_000
 const soonMs = 2000
-/** Where Docker keeps its files on most machines; only how the engine is started is asked. */
+/** The actual directory does not matter here, because only the init system is needed. */
 const usualRoot = '/var/lib/docker'
 
-/** How the engine there is started. @throws AppError `engine.failed` where nothing known does, `host.*`, `nodeLink.*`, `ssh.*` */
+/** Throws `engine.failed` for an unknown init system, `host.*`, `nodeLink.*` or `ssh.*`. */
 async function serviceOn(shell: Shell, name: string, signal: AbortSignal): Promise<EngineService> {
   const { service } = await lookAt(shell, usualRoot, signal)
   if (service !== null) return service
-  throw new AppError('engine.failed', `How the engine of ${name} is started is not known.`, {
-    hint: 'Swarmdeck knows systemd, OpenRC and /etc/init.d/docker. Log in there and start it by hand.',
+  throw new AppError('engine.failed', `Swarmdeck cannot determine how to start Docker on ${name}.`, {
+    hint: 'Only systemd, OpenRC and /etc/init.d/docker are supported. Log in to the node and start Docker manually.',
   })
 }
 
-/** Looks at the machine over its link; changes nothing. Errors: as `serviceOn`, and those of `restarting`. */
+/** Throws the errors of `detectService` and `checkRestartable`. */
 export async function startEnginePreview(
   { node, name, restart }: StartEngineAction,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
@@ -43,24 +43,24 @@ export async function startEnginePreview(
   if (restart === true) return restartPreview(host, name, signal)
   const service = await serviceOn(await host.shell(signal), name, signal)
   return {
-    title: `Start the engine of ${name}?`,
-    intro: `${name} answers over its link, its engine does not.`,
+    title: `Start Docker on ${name}?`,
+    intro: `${name} is reachable, but Docker is not responding.`,
     consequences: [
-      consequence('ok', `There it is started with ${serviceCommand(service, 'start')}.`),
+      consequence('ok', `Swarmdeck runs ${serviceCommand(service, 'start')} on the node.`),
       consequence(
         'ok',
         'Nothing is lost.',
-        'It comes back with all it knows, and counts again as soon as it takes part.',
+        'The node keeps its swarm state and counts toward quorum as soon as it rejoins.',
       ),
     ],
-    confirm: `Start engine of ${name}`,
+    confirm: `Start Docker on ${name}`,
     destructive: false,
     typedName: null,
-    note: 'Where it does not start, the end of its log is shown.',
+    note: 'If Docker fails to start, the last lines of its log are shown.',
   }
 }
 
-/** The machine is reached before anything is promised. Errors: as the preview; what is done there are the steps. */
+/** Connects to the node before accepting the action. Throws the same errors as the preview. */
 export async function startEngine(
   action: StartEngineAction,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
@@ -87,27 +87,26 @@ function starting(name: string, service: EngineService, host: (signal: AbortSign
   const command = serviceCommand(service, 'start')
   let asked = false
   const step: Step = {
-    title: `Start the engine of ${name}`,
+    title: `Start Docker on ${name}`,
     async *take(_, signal) {
       yield { detail: command, log: [`On ${name}: ${command}`] }
       const shell = await (await host(signal)).shell(signal)
       asked = true
       const { code, stdout, stderr } = await shell.run(command, { signal, asRoot: true })
-      if (code === 0 && (await staysUp(shell, signal))) return { state: 'done', detail: 'It was started' }
+      if (code === 0 && (await staysUp(shell, signal))) return { state: 'done', detail: 'Started' }
       const log = await endOfLog(shell, service, signal)
-      yield { detail: code === 0 ? 'It ended at once' : `${command} ended with status ${code}`, log }
+      yield { detail: code === 0 ? 'Docker exited immediately' : `${command} exited with code ${code}`, log }
       const said = code === 0 ? (log.at(-1) ?? '') : lastLine(stderr) || lastLine(stdout)
       const because = said === '' ? '' : `: ${said.replace(/\.$/, '')}`
-      throw new AppError('docker.notRunning', `The engine of ${name} does not start${because}.`, {
-        hint: 'The end of its log is in the log of this operation. Correct the cause there, then try again.',
+      throw new AppError('docker.notRunning', `Docker failed to start on ${name}${because}.`, {
+        hint: 'This operation’s log includes the last lines of the Docker log. Fix the problem on the node, then try again.',
         details: { said: log.join('\n').slice(-2000) },
       })
     },
   }
   return {
     step,
-    standing: () =>
-      asked ? `Whether the engine of ${name} runs is not known` : `Nothing was done on ${name}`,
+    standing: () => (asked ? `Docker on ${name} may not have started` : `No changes were made on ${name}`),
   }
 }
 
@@ -118,7 +117,7 @@ function untilAnswering(
 ): { readonly steps: readonly Step[]; readonly closing: Closing } {
   let stands = ''
   const wait: Step = {
-    title: 'Wait until it answers',
+    title: 'Wait for Docker to respond',
     async *take(_, signal) {
       const standing = yield* untilStanding(() => true, {
         engine: async (each) => (await host(each)).engine(each),
@@ -137,24 +136,24 @@ function untilAnswering(
       take: (tools, signal) => orStopped(signal, step.take(tools, signal)),
     })),
     closing: {
-      done: () => `The engine of ${name} runs. ${stands}`,
+      done: () => `Docker is running on ${name}. ${stands}`,
       standing: begun.standing,
     },
   }
 }
 
 function inWords({ state, manager, error }: Standing): string {
-  if (state === 'locked') return 'It waits for the unlock key'
-  if (state === 'inactive') return 'It is in no swarm any more'
+  if (state === 'locked') return 'The node is waiting for the unlock key'
+  if (state === 'inactive') return 'The node is no longer in a swarm'
   if (!manager) {
     return error === ''
-      ? 'Its part in the swarm is not up yet'
-      : `Its part in the swarm does not run: ${error}`
+      ? 'The node has not rejoined the swarm yet'
+      : `The node could not rejoin the swarm: ${error}`
   }
-  return error === '' ? 'It takes part' : 'It waits for a majority'
+  return error === '' ? 'The node has rejoined the swarm' : 'The node is waiting for quorum'
 }
 
-/** Some ways to start an engine do not tell that it ended right away. */
+/** Some init systems report success even if Docker exits immediately. */
 async function staysUp(shell: Shell, signal: AbortSignal): Promise<boolean> {
   for (let look = 0; look < 2; look += 1) {
     await pause(soonMs, signal)
@@ -165,7 +164,7 @@ async function staysUp(shell: Shell, signal: AbortSignal): Promise<boolean> {
   return false
 }
 
-/** What the engine said before it ended; empty where that cannot be read. */
+/** Returns no lines if the log cannot be read. */
 async function endOfLog(shell: Shell, service: EngineService, signal: AbortSignal): Promise<string[]> {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(logMs)])
   try {

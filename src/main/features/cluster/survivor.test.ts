@@ -1,4 +1,4 @@
-// Which manager may go on alone: above all, none whose key may be locked without anyone having looked.
+// A new cluster must never be forced without first checking whether the node key is encrypted.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -16,12 +16,12 @@ let fake: FakeSwarm
 afterEach(() => fake.close())
 
 interface Scene {
-  /** What the look at the disk prints; an error where nothing can be run there. */
+  /** The inspection script's output, or the error that running it throws. */
   readonly disk: string | AppError
   readonly kept?: string
   readonly typed?: string
   readonly engine?: FakeSwarmOptions
-  /** Another manager that sees a leader. */
+  /** Another manager that reports a leader. */
   readonly other?: string
 }
 
@@ -48,21 +48,21 @@ describe('a manager that runs without a leader', () => {
   it.each([
     ['no key is known', {}],
     ['a key was typed', { typed: unlockKey }],
-    ['a key is kept', { kept: unlockKey }],
-  ])('is not forced where its disk cannot be looked at: %s', async (_, keys) => {
+    ['a key is saved', { kept: unlockKey }],
+  ])('is not forced if its disk cannot be read: %s', async (_, keys) => {
     await expect(survivor({ disk: noRoot, ...keys })).rejects.toMatchObject({
       code: 'host.rootNeeded',
-      message: expect.stringContaining('cannot be told whether autolock is on'),
+      message: expect.stringContaining('cannot check whether autolock is on'),
       hint: expect.stringContaining('sudo without a password'),
     })
     expect(fake.postsTo('/swarm/init')).toEqual([])
   })
 
-  it('goes on without a key where its disk says that autolock is off, whatever is kept', async () => {
+  it('ignores a saved key if the disk shows that autolock is off', async () => {
     expect((await survivor({ disk: 'member\n', kept: unlockKey })).key).toBeNull()
   })
 
-  it('needs the key where its disk says that autolock is on', async () => {
+  it('requires the key if the disk shows that autolock is on', async () => {
     await expect(survivor({ disk: 'member\nlocked\n' })).rejects.toMatchObject({
       code: 'input.invalid',
       field: 'key',
@@ -74,35 +74,35 @@ describe('a manager that runs without a leader', () => {
 
 it.each([
   ['is locked', { state: 'locked', manager: false, error: '' }],
-  ['is cut off from the others', {}],
-] as const)('a manager that %s is not forced while another one sees a leader', async (_, engine) => {
+  ['is partitioned from the others', {}],
+] as const)('does not force a manager that %s while another reports a leader', async (_, engine) => {
   await expect(
     survivor({ disk: 'member\n', typed: unlockKey, other: 'node2', engine }),
   ).rejects.toMatchObject({
     code: 'engine.conflict',
-    message: 'The swarm has a leader: node2 sees it, though node1 does not.',
+    message: 'node2 reports that the swarm has a leader, although node1 cannot reach it.',
   })
 })
 
-describe('an engine that takes no part in its swarm', () => {
+describe('a node that has dropped out of its swarm', () => {
   const pem = readFileSync(join(import.meta.dirname, '../../../testing/data/raft/locked-node.crt'), 'utf8')
-  /** What the disk of a manager says in that year; its certificate ends in 2027. */
+  /** Inspection output with the clock set to the given year. The certificate expires in 2027. */
   const diskIn = (year: number): string =>
     `member yes\ncertificate ${pem.replaceAll('\n', '|')}\nclock ${Date.UTC(year) / 1000}\n`
   const engine = { state: 'error', manager: false, error: 'x509' } as const
 
-  it('may go on where its disk says that it is a manager with an expired certificate', async () => {
+  it('can be forced if it is a manager with an expired certificate', async () => {
     expect((await survivor({ disk: diskIn(2028), engine })).outside).toBe(true)
   })
 
   it.each([
-    ['its certificate is good', diskIn(2027)],
-    ['it was no manager', 'member yes\n'],
-  ])('may not where %s', async (_, disk) => {
+    ['its certificate is valid', diskIn(2027)],
+    ['it was not a manager', 'member yes\n'],
+  ])('cannot be forced if %s', async (_, disk) => {
     await expect(survivor({ disk, engine })).rejects.toMatchObject({ code: 'swarm.notManager' })
   })
 
-  it('steps out of its swarm only where its engine has to be started again', async () => {
+  it('restarts outside the swarm only if Docker has to restart anyway', async () => {
     expect((await survivor({ disk: diskIn(2028) })).outside).toBe(false)
     await fake.close()
     expect((await survivor({ disk: `${diskIn(2028)}locked\n`, kept: unlockKey })).outside).toBe(true)

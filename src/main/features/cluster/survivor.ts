@@ -1,4 +1,4 @@
-// A manager without quorum that may go on alone: what keeps it from that, and whether its key has to be opened first.
+// Checks whether a new cluster can be forced on a manager, and whether its node key must be decrypted first.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,23 +12,21 @@ import type { ClusterTools } from './tools.ts'
 
 export type ForceNewAction = ActionOf<'swarm.forceNew'>
 
-/** A manager that may go on alone, as far as can be told before. */
 export interface Survivor {
   readonly standing: Standing
   readonly machine: RaftMachine
-  /** Opens its key; null without autolock. */
+  /** The unlock key. Null if autolock is off. */
   readonly key: string | null
-  /** Its certificate has expired, so its engine has to start in no swarm before it takes it into a new one. */
+  /** True if Docker must first restart outside the swarm, because the node certificate has expired. */
   readonly outside: boolean
 }
 
-/** A swarm that has a leader answers at once; one without takes up to 20 s to say so. Milliseconds. */
+/** A swarm with a leader responds immediately. Without one, the request takes up to 20 s to fail. */
 const quorumMs = 8000
 
 /**
- * GET /info, /nodes, also of the other managers; the disk of the machine, where a shell can be had.
- * @throws AppError `swarm.none`, `swarm.notManager`, `engine.conflict` where the swarm has a leader, `input.invalid` at `key`
- *   where autolock needs one, `host.*`, `ssh.*` where the machine cannot be looked at as root
+ * Throws `swarm.none`, `swarm.notManager`, `engine.conflict` if the swarm has a leader, `input.invalid` if the
+ * unlock key is missing, or `host.*` and `ssh.*` if the node cannot be inspected as root.
  */
 export async function readSurvivor(
   engine: Engine,
@@ -45,43 +43,47 @@ export async function readSurvivor(
   const standing = await readStanding(engine, signal)
   const { name, state, manager } = standing
   if (state === 'inactive') throw new AppError('swarm.none', `${name} is not part of a swarm.`)
-  // An engine whose certificate has expired does not say what it is: its disk does.
+  // A node with an expired certificate does not report its role, so that is read from disk below.
   const mayBe = manager || state === 'locked' || state === 'error'
   if (!mayBe) throw noManager(name)
   const [leads, other] = await Promise.all([hasLeader(engine, standing, signal), seesLeader(engine, signal)])
   if (leads) {
-    throw new AppError('engine.conflict', 'The swarm has a leader: nothing has to be forced.', {
-      hint: 'Forcing a new cluster would take the other managers their part in it for nothing.',
-    })
+    throw new AppError(
+      'engine.conflict',
+      'The swarm has a leader, so there is no need to force a new cluster.',
+      {
+        hint: 'Doing so would needlessly remove the other managers.',
+      },
+    )
   }
   if (other !== null) {
     throw new AppError(
       'engine.conflict',
-      `The swarm has a leader: ${other} sees it, though ${name} does not.`,
+      `${other} reports that the swarm has a leader, although ${name} cannot reach it.`,
       {
-        hint: `Forced, ${name} would lead a second swarm beside it. Unlock it, mend its way to the other managers, or let it leave and join again.`,
+        hint: `Forcing a new cluster on ${name} would split the swarm in two. Unlock the node, fix its connection to the other managers, or have it leave and rejoin.`,
       },
     )
   }
   const machine = await look(engine, connectedHost, signal)
   if (state === 'error' && !manager && !machine.expired) throw noManager(name)
-  // One that runs may go on as it is, unless its engine is started again to open its key.
+  // A running manager can continue with an expired certificate, unless Docker must restart to decrypt the key.
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { standing, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)
   const key = action.key ?? (swarmId === null ? null : unlockKeys.kept(swarmId))
   if (key === null) {
-    throw new AppError('input.invalid', 'The swarm has autolock: its unlock key is needed.', {
+    throw new AppError('input.invalid', 'The unlock key is required because autolock is on.', {
       field: 'key',
-      hint: 'Enter the key that docker swarm unlock-key printed; without quorum no engine tells it.',
+      hint: 'Enter the key that docker swarm unlock-key printed. It cannot be retrieved without quorum.',
     })
   }
   return { standing, machine, key, outside }
 }
 
 const noManager = (name: string): AppError =>
-  new AppError('swarm.notManager', `${name} is no manager: it does not hold the state of the swarm.`, {
-    hint: 'Connect to a machine that was a manager, or restore a backup.',
+  new AppError('swarm.notManager', `${name} is not a manager, so it does not have the swarm state.`, {
+    hint: 'Connect to a node that was a manager, or restore a backup.',
   })
 
 async function hasLeader(engine: Engine, { error, state }: Standing, signal: AbortSignal): Promise<boolean> {
@@ -97,8 +99,8 @@ async function hasLeader(engine: Engine, { error, state }: Standing, signal: Abo
 }
 
 /**
- * Only the disk tells whether autolock is on: without a leader no engine does. One that is forced with a locked key drops out
- * of its swarm, and the next swarm made there erases what it knew. So nothing is forced where the disk cannot be read.
+ * Without a leader, only the disk shows whether autolock is on. Forcing with an encrypted key drops the node out
+ * of its swarm, and the next init erases its state. Forcing is therefore refused if the disk cannot be read.
  */
 async function look(
   engine: Engine,
@@ -113,9 +115,9 @@ async function look(
     if (!(error instanceof AppError) || !/^(?:host|ssh|nodeLink)\./.test(error.code)) throw error
     throw new AppError(
       error.code,
-      `${error.message} Without that it cannot be told whether autolock is on, and forced with a locked key this manager could lose all it knows.`,
+      `${error.message} Swarmdeck therefore cannot check whether autolock is on. If it is, forcing a new cluster could destroy this manager’s swarm state.`,
       {
-        hint: `${error.hint} Only where autolock is surely off: run docker swarm init --force-new-cluster there by hand.`,
+        hint: `${error.hint} If you are certain that autolock is off, run docker swarm init --force-new-cluster on the node.`,
         cause: error,
       },
     )

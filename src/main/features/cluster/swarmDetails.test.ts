@@ -1,4 +1,4 @@
-// The swarm as such, read from an engine that answers as a real one did.
+// Uses responses recorded from a real Docker daemon.
 import { afterEach, describe, expect, it } from 'vitest'
 import { swarmDetails as detailsModel } from '../../../shared/model/swarm.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
@@ -14,7 +14,7 @@ const own = nodes.find((node) => node.ID === info.Swarm.NodeID)
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
-/** What GET answers by path; undefined is a 404. */
+/** Overrides GET responses by path. Undefined gives a 404. */
 async function engineWith(answers: Readonly<Record<string, unknown>>) {
   fake = await fakeEngine(({ path }) => {
     const all: Record<string, unknown> = {
@@ -32,7 +32,7 @@ const keeping = (...keys: string[]) => ({ all: () => keys })
 const autolocked = { ...swarm, Spec: { ...swarm.Spec, EncryptionConfig: { AutoLockManagers: true } } }
 
 describe('the details of a swarm', () => {
-  it('hold its settings, its CA and where nodes join, and no whole token', async () => {
+  it('include the settings, CA and join address, but no unmasked token', async () => {
     const details = await swarmDetails(await engineWith({}), keeping(), signal)
     expect(detailsModel.parse(details)).toEqual(details)
     expect(details).toMatchObject({
@@ -58,7 +58,7 @@ describe('the details of a swarm', () => {
     expect(details.maskedTokens.worker).toMatch(/^SWMTKN-1-[a-z0-9]{4}…[a-z0-9]{4}$/)
   })
 
-  it('show settings that the CLI set beyond what the form takes', async () => {
+  it('include values set by the CLI that the form would reject', async () => {
     const odd = {
       ...swarm,
       Spec: {
@@ -76,7 +76,7 @@ describe('the details of a swarm', () => {
     })
   })
 
-  it('call a kept key kept only while it is the one that unlocks', async () => {
+  it('report a key as saved only if it is the current one', async () => {
     const key = { '/swarm': autolocked, '/swarm/unlockkey': { UnlockKey: 'SWMKEY-1-new' } }
     const same = await swarmDetails(await engineWith(key), keeping('SWMKEY-1-new'), signal)
     expect(same).toMatchObject({ autolock: true, unlockKeyKept: true })
@@ -89,14 +89,14 @@ describe('the details of a swarm', () => {
     [{ LocalNodeState: 'inactive' }, 'swarm.none'],
     [{ LocalNodeState: 'locked', ControlAvailable: false }, 'swarm.locked'],
     [{ LocalNodeState: 'active', ControlAvailable: false }, 'swarm.notManager'],
-  ])('say why there are none where the engine says %j', async (swarmPart, code) => {
+  ])('fail with a specific error if Docker reports %j', async (swarmPart, code) => {
     const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...swarmPart } } })
     await expect(swarmDetails(engine, keeping(), signal)).rejects.toMatchObject({ code })
   })
 })
 
-describe('the way in', () => {
-  it('is the token with the very line that docker prints', async () => {
+describe('the join command', () => {
+  it('matches the command that Docker prints', async () => {
     const token = await joinTokenOf(await engineWith({}), 'worker', signal)
     expect(token).toEqual({
       role: 'worker',
@@ -106,7 +106,7 @@ describe('the way in', () => {
     })
   })
 
-  it('leads to this machine where the swarm still tells the address of the one it was restored from', async () => {
+  it('uses the current address if the Raft address is stale after a restore', async () => {
     const stale = { ...own?.ManagerStatus, Addr: '10.9.9.8:4377' }
     const engine = await engineWith({ [`/nodes/${info.Swarm.NodeID}`]: { ...own, ManagerStatus: stale } })
     const { address, command } = await joinTokenOf(engine, 'manager', signal)
@@ -114,7 +114,7 @@ describe('the way in', () => {
     expect(command).toMatch(new RegExp(` ${info.Swarm.NodeAddr}:4377$`))
   })
 
-  it('leads to another manager where this one does not say its address', async () => {
+  it('uses another manager if this one reports no address', async () => {
     const engine = await engineWith({
       [`/nodes/${info.Swarm.NodeID}`]: { ...own, ManagerStatus: null },
       '/info': {
@@ -132,20 +132,20 @@ it.each([
   [{ LocalNodeState: 'locked', Cluster: null }, 'locked', null],
   [{ ControlAvailable: false, Cluster: null }, 'worker', null],
   [{ LocalNodeState: 'pending', ControlAvailable: false, Cluster: { ID: '' } }, 'worker', null],
-])('an engine that says %j stands as %s', async (part, stands, swarmId) => {
+])('maps swarm info %j to the role %s', async (part, stands, swarmId) => {
   const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...part } } })
   expect(await standingOf(engine, signal)).toEqual({ nodeName: 'node1', swarm: stands, swarmId })
 })
 
 describe('the unlock key', () => {
-  it('is read, and empty where autolock is off', async () => {
+  it('is empty and cannot be saved if autolock is off', async () => {
     const engine = await engineWith({ '/swarm/unlockkey': { UnlockKey: '' } })
     expect(await readUnlockKey(engine, signal)).toBe('')
     const keep = () => Promise.reject(new Error('kept nothing'))
     await expect(keepPresentKey(engine, { keep }, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
   })
 
-  it('is kept for the swarm it opens', async () => {
+  it('is saved under its swarm ID', async () => {
     const kept: string[][] = []
     const keep = async (...each: [string, string]) => {
       kept.push(each)
@@ -157,14 +157,14 @@ describe('the unlock key', () => {
   })
 })
 
-it('a masked token cannot be used, and one that is no token is hidden whole', () => {
+it('masks the middle of a token, and all of a malformed one', () => {
   expect(masked('SWMTKN-1-3p9kaaaaaaaaaaaaa-bbbbbbbbbbbbx7q2')).toBe('SWMTKN-1-3p9k…x7q2')
   expect(masked('SWMTKN-2-1-3p9kaaaaaaaaa-bbbbbbbbbbx7q2')).toBe('SWMTKN-2-1-3p9k…x7q2')
   expect(masked('hunter2')).toBe('SWMTKN-…')
   expect(masked('')).toBe('')
 })
 
-it('a root that is no certificate has no date', () => {
+it('returns no expiry date for an invalid root certificate', () => {
   expect(rootCertificate('-----BEGIN CERTIFICATE-----\nbm9uZQ==\n-----END CERTIFICATE-----\n')).toEqual({
     validUntil: null,
     fingerprint: '',

@@ -1,4 +1,4 @@
-// The swarm as such, read from a manager: its settings and CA, the way in for new nodes, where an engine stands.
+// Reads the swarm's settings, CA and join tokens, and the connected node's role.
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionTest } from '../../../shared/model/connection.ts'
 import type { JoinRole, JoinToken, OldAddress, SwarmDetails } from '../../../shared/model/swarm.ts'
@@ -14,7 +14,7 @@ import { checkManager } from '../../core/state/records/clusterRecord.ts'
 import { normalizeSwarmDetails } from './swarmRecord.ts'
 import { readUnlockKey } from './unlockKey.ts'
 
-/** Where an engine stands, with or without a quorum; joining and broken count as a worker. GET /info. */
+/** Works without quorum. A node that is joining or in an error state counts as a worker. */
 export async function standingOf(
   engine: Engine,
   signal: AbortSignal,
@@ -24,10 +24,7 @@ export async function standingOf(
   return { nodeName: name, swarm, swarmId }
 }
 
-/**
- * GET /info, GET /swarm, GET /nodes/{this one}, and with autolock GET /swarm/unlockkey.
- * @throws AppError `swarm.none`, `swarm.notManager`, `swarm.locked`, `swarm.noQuorum`
- */
+/** Throws `swarm.none`, `swarm.notManager`, `swarm.locked` or `swarm.noQuorum`. */
 export async function swarmDetails(
   engine: Engine,
   unlockKeys: Pick<UnlockKeys, 'all'>,
@@ -41,11 +38,11 @@ export async function swarmDetails(
   const details = normalizeSwarmDetails(raw, { joinAddress, oldAddress, unlockKeyKept: false })
   const kept = details.autolock ? unlockKeys.all(details.swarmId) : []
   if (kept.length === 0) return details
-  // One that was rotated elsewhere opens nothing any more: it must not look safe.
+  // A saved key is useless if it was rotated outside Swarmdeck, so do not report it as saved.
   return { ...details, unlockKeyKept: kept.includes(await readUnlockKey(engine, signal)) }
 }
 
-/** The whole token with the line that docker prints for it; a secret. @throws as swarmDetails */
+/** Returns the unmasked token and join command, which are secret. Throws as `readSwarmDetails` does. */
 export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortSignal): Promise<JoinToken> {
   await mustManage(engine, signal)
   const [token, { address }] = await Promise.all([
@@ -56,8 +53,8 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
 }
 
 /**
- * Where new nodes go: what this manager advertises; else any manager it knows. `docker swarm join-token` prints the address
- * of its Raft state, which a restore on another machine leaves as it was; that is told beside.
+ * Prefers this manager's advertised address, then any known manager's. `docker swarm join-token` uses the Raft
+ * address instead, which is stale after a restore on another server. That case is returned as `old`.
  */
 async function doorOf(
   engine: Engine,
@@ -73,12 +70,12 @@ async function doorOf(
   const known = managers.find((each) => each.nodeId === nodeId) ?? managers[0]
   if (known !== undefined && known.address !== '') return { address: known.address, old: null }
   if (nodeAddress === '') {
-    throw new AppError('engine.failed', 'This manager does not say at which address it is reached.')
+    throw new AppError('engine.failed', 'This manager did not report its address.')
   }
   return { address: withHost(nodeAddress, '2377'), old: null }
 }
 
-/** The reason in words of the swarm, where the engine's own would be that of a missing route. */
+/** Gives a swarm-specific error, which is clearer than the one that Docker returns for the request itself. */
 async function mustManage(engine: Engine, signal: AbortSignal): Promise<void> {
-  checkManager(await askJson(engine, { path: '/info', about: 'the engine itself' }, signal))
+  checkManager(await askJson(engine, { path: '/info', about: 'Docker' }, signal))
 }

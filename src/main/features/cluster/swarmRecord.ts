@@ -1,4 +1,4 @@
-// GET /swarm, and how it becomes the details of a swarm. Tokens are masked here.
+// Converts the GET /swarm response to `SwarmDetails` and masks the join tokens.
 import { createHash, X509Certificate } from 'node:crypto'
 import { z } from 'zod'
 import type { SwarmDetails } from '../../../shared/model/swarm.ts'
@@ -21,7 +21,7 @@ const swarmRecord = z.object({
   JoinTokens: z.object({ Worker: text, Manager: text }).nullish(),
 })
 
-/** @param raw GET /swarm @param around what another answer tells @throws AppError `engine.failed` */
+/** `extra` holds values from other requests. Throws `engine.failed` for an invalid response. */
 export function normalizeSwarmDetails(
   raw: unknown,
   around: Pick<SwarmDetails, 'joinAddress' | 'oldAddress' | 'unlockKeyKept'>,
@@ -47,7 +47,7 @@ export function normalizeSwarmDetails(
   }
 }
 
-/** `SWMTKN-1-3p9k…x7q2`: enough to tell two apart, the beginning being no secret; empty for none. */
+/** For example, `SWMTKN-1-3p9k…x7q2`. This is enough to tell tokens apart, and the prefix is not secret. */
 export function masked(token: string): string {
   const parts = /^(SWMTKN-(?:1|2-[01])-[a-z0-9]{4})[a-z0-9]*-[a-z0-9]*([a-z0-9]{4})$/.exec(token)
   if (parts === null) return token === '' ? '' : 'SWMTKN-…'
@@ -56,7 +56,7 @@ export function masked(token: string): string {
 
 const firstCertificate = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/
 
-/** While roots are exchanged there may be several; the first is the one that signs. @param pem TLSInfo.TrustRoot */
+/** TLSInfo.TrustRoot can contain several certificates during a rotation. The first is the signing one. */
 export function rootCertificate(pem: string): Pick<SwarmDetails['ca'], 'validUntil' | 'fingerprint'> {
   try {
     const certificate = new X509Certificate(firstCertificate.exec(pem)?.[0] ?? '')

@@ -1,4 +1,4 @@
-// The settings of a swarm, out of its raw spec and into it again: only what was touched, durations in ns there.
+// Converts between `SwarmSettings` and the raw swarm spec, which stores durations in nanoseconds.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmSettings } from '../../../shared/model/swarm.ts'
 import { movedMeanwhile } from '../services/index.ts'
@@ -6,7 +6,7 @@ import type { RawSwarmSpec } from './rawSwarm.ts'
 
 const second = 1e9
 
-/** As the engine has them; what it leaves out is its own default. */
+/** Missing values get Docker's defaults. */
 export function settingsOf(spec: RawSwarmSpec): SwarmSettings {
   return {
     taskHistory: spec.Orchestration?.TaskHistoryRetentionLimit ?? 5,
@@ -45,8 +45,8 @@ interface SettingsWish {
 }
 
 /**
- * The settings after the wish. With `from` the difference between it and `settings` is applied, so that a setting that
- * someone else changed meanwhile stays; one that both touched is `engine.conflict`. Without, all are replaced.
+ * With `from`, applies only the differences between it and `settings`, which preserves concurrent changes.
+ * Throws `engine.conflict` if both sides changed a setting. Without `from`, replaces all settings.
  */
 export function mergedSettings(now: SwarmSettings, { settings, from }: SettingsWish): SwarmSettings {
   const merge = <K extends keyof SwarmSettings>(key: K): SwarmSettings[K] => {
@@ -68,7 +68,7 @@ export function mergedSettings(now: SwarmSettings, { settings, from }: SettingsW
   }
 }
 
-/** The raw spec with those settings; every field that does not differ is left as it is. */
+/** Leaves every unchanged field untouched. */
 export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpec {
   const now = settingsOf(spec)
   const differs = (key: keyof SwarmSettings): boolean => !isDeepStrictEqual(now[key], to[key])
@@ -93,7 +93,7 @@ export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpe
   }
 }
 
-/** One that stays keeps what this app does not know of it (its options). */
+/** Preserves the fields of an existing CA that Swarmdeck does not manage, such as its options. */
 function externalCas(
   spec: RawSwarmSpec,
   to: SwarmSettings,
@@ -104,7 +104,6 @@ function externalCas(
   })
 }
 
-/** As in `5`, `1m30s`, `2 external CAs`. */
 export function inWords(key: keyof SwarmSettings, settings: SwarmSettings): string {
   if (key === 'externalCas') {
     const urls = settings.externalCas.map(({ url }) => url)
@@ -114,7 +113,7 @@ export function inWords(key: keyof SwarmSettings, settings: SwarmSettings): stri
   return String(settings[key])
 }
 
-/** Days for what lasts long, as in `90 days`. @param seconds of any length */
+/** Uses the largest unit that gives a whole number, as in `90 days`. */
 export function durationInWords(seconds: number): string {
   const days = seconds / 86_400
   if (days >= 2 && Number.isInteger(days)) return `${days} days`

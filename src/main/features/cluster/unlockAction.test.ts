@@ -1,4 +1,3 @@
-// Unlocking the connected engine: which keys are tried, and that it is done once the swarm has a leader.
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { follow, keysWith, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
 import { nextUnlockKey, unlockKey } from '../../../testing/engine/swarmObjects.ts'
@@ -8,7 +7,7 @@ beforeAll(startFastClock)
 
 const unlocking = { kind: 'swarm.unlock', key: unlockKey } as const
 const locked = () => made({ state: 'locked', unlockKey })
-/** With these keys of swarm1, the newest first. */
+/** @param keys the saved keys of swarm1, newest first */
 const keeping = (...keys: readonly string[]) => ({
   unlockKeys: keysWith({
     kept: (id) => (id === 'swarm1' ? (keys[0] ?? null) : null),
@@ -17,7 +16,7 @@ const keeping = (...keys: readonly string[]) => ({
 })
 
 describe('unlocking', () => {
-  it('takes the key that is given', async () => {
+  it('uses the given key', async () => {
     const on = await locked()
     expect((await preview(on, unlocking)).confirm).toBe('Unlock swarm')
     const accepted = await run(on, unlocking)
@@ -28,22 +27,22 @@ describe('unlocking', () => {
     })
   })
 
-  it('says so where the engine then makes no overlay networks, as happens now and then', async () => {
+  it('warns if overlay networking is broken afterward', async () => {
     const on = await made({ state: 'locked', unlockKey, overlays: false })
     const last = (await follow(on, await run(on, unlocking))).at(-1)
     expect(last?.state).toBe('converged')
     expect(last?.detail).toMatch(
-      /has a leader, but this engine makes no overlay networks\. .*Start Docker again/,
+      /has a leader, but this node cannot create overlay networks\. .*Restart Docker/,
     )
   })
 
-  it('takes the kept one where none is given', async () => {
+  it('uses the saved key if none is given', async () => {
     const on = await locked()
     await run(on, { kind: 'swarm.unlock' }, keeping(unlockKey))
     expect(on.postsTo('/swarm/unlock')[0]?.body).toEqual({ UnlockKey: unlockKey })
   })
 
-  it('tries the keys that are kept one after the other: it may have been away when the key was rotated', async () => {
+  it('tries each saved key in order, in case the node missed a rotation', async () => {
     const on = await locked()
     await run(on, { kind: 'swarm.unlock' }, keeping(nextUnlockKey, unlockKey))
     expect(on.postsTo('/swarm/unlock').map(({ body }) => body)).toEqual([
@@ -53,16 +52,16 @@ describe('unlocking', () => {
     expect(on.state).toBe('active')
   })
 
-  it('says that a wrong key is wrong, whose ever it is', async () => {
+  it('reports an incorrect key, whether entered or saved', async () => {
     const on = await locked()
     await expect(run(on, { kind: 'swarm.unlock', key: 'SWMKEY-1-wrong' })).rejects.toMatchObject({
       code: 'swarm.unlockKeyWrong',
       field: 'key',
-      message: 'This key does not open the swarm.',
+      message: 'The unlock key is incorrect.',
     })
     await expect(run(on, { kind: 'swarm.unlock' }, keeping('SWMKEY-1-old'))).rejects.toMatchObject({
       code: 'swarm.unlockKeyWrong',
-      message: 'The kept key does not open this swarm (any more).',
+      message: 'The saved unlock key is incorrect or out of date.',
     })
     expect(on.state).toBe('locked')
   })
@@ -81,12 +80,12 @@ describe('unlocking', () => {
   it.each([
     ['active', 'engine.conflict'],
     ['inactive', 'swarm.none'],
-  ] as const)('is refused on an engine that is %s with %s', async (state, code) => {
+  ] as const)('is rejected on a node that is %s with %s', async (state, code) => {
     const on = await made({ state })
     await expect(run(on, unlocking)).rejects.toMatchObject({ code })
   })
 
-  it('is tried again where the engine is still busy with the key before', async () => {
+  it('retries if Docker is still busy with the previous key', async () => {
     const on = await locked()
     let stumbles = 1
     on.intercept = ({ path }) => {
@@ -99,7 +98,7 @@ describe('unlocking', () => {
     expect((await follow(on, accepted)).at(-1)?.state).toBe('converged')
   })
 
-  it('is refused at once where the engine fails for another reason', async () => {
+  it('fails immediately on any other Docker error', async () => {
     const on = await locked()
     on.intercept = ({ path }) =>
       path === '/swarm/unlock' ? { status: 500, body: { message: 'no space left on device' } } : undefined
@@ -109,7 +108,7 @@ describe('unlocking', () => {
     expect(on.postsTo('/swarm/unlock')).toHaveLength(1)
   })
 
-  it('is done although the engine does not answer before the swarm has a leader', async () => {
+  it('succeeds even though Docker does not respond until there is a leader', async () => {
     const on = await locked()
     let answer: () => void = () => {}
     on.intercept = ({ path }) => {
@@ -128,7 +127,7 @@ describe('unlocking', () => {
     answer()
   })
 
-  it('waits for a busy engine that seemed unlocked before it had looked at the key', async () => {
+  it('waits for a busy daemon that appeared unlocked before it checked the key', async () => {
     const on = await locked()
     let look: () => void = () => {}
     on.intercept = ({ path }) => {
@@ -147,7 +146,7 @@ describe('unlocking', () => {
     })
   })
 
-  it('is done where nobody leads for long, and says what is missing', async () => {
+  it('succeeds with advice if no leader appears in time', async () => {
     const on = await locked()
     const accepted = await run(on, unlocking)
     on.state = 'pending'
@@ -159,7 +158,7 @@ describe('unlocking', () => {
     })
   })
 
-  it('does not call it done where the engine falls back into being locked', async () => {
+  it('fails if the node becomes locked again', async () => {
     const on = await locked()
     const accepted = await run(on, unlocking)
     on.state = 'locked'

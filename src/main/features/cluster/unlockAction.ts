@@ -1,5 +1,5 @@
-// Unlocking the connected manager. The engine answers only once the swarm has a leader, which may need other managers to
-// be unlocked first: so its state is watched beside the request.
+// Unlocks the connected manager. Docker responds only once the swarm has a leader, which may require unlocking
+// other managers first, so the node's state is polled while the request is pending.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -18,15 +18,11 @@ export type UnlockAction = ActionOf<'swarm.unlock'>
 
 const lookEveryMs = 300
 const answerMs = 3000
-/** How long a leader is waited for; milliseconds. */
 const patienceMs = 30_000
-/** The engine itself gives up after 20 s; milliseconds. */
+/** Docker itself times out after 20 s. */
 const answeredWithinMs = 60_000
 
-/**
- * POST /swarm/unlock. Errors: `swarm.unlockKeyWrong`; `engine.conflict` where it is not locked; `input.invalid` where no
- * key is given and none kept.
- */
+/** Throws `swarm.unlockKeyWrong`, `engine.conflict` if the node is not locked, or `input.invalid` without a key. */
 export async function unlockWith(
   engine: Engine,
   action: UnlockAction,
@@ -39,7 +35,7 @@ export async function unlockWith(
   const kept = swarmId === null ? [] : unlockKeys.all(swarmId)
   const [key, ...others] = action.key === undefined ? kept : [action.key]
   if (key === undefined) {
-    throw new AppError('input.invalid', 'No unlock key is kept for this swarm.', {
+    throw new AppError('input.invalid', 'No unlock key is saved for this swarm.', {
       field: 'key',
       hint: 'Enter the key that docker swarm unlock-key printed.',
     })
@@ -60,7 +56,7 @@ export const notLocked = ({ name, state }: Standing): AppError =>
     ? new AppError('swarm.none', `${name} is not part of a swarm.`)
     : new AppError('engine.conflict', `${name} is not locked.`, { hint: 'There is nothing to unlock.' })
 
-/** Asked once more where a connection of the time before the engine's restart broke under the question. */
+/** Retries once, because a connection opened before Docker restarted fails on first use. */
 async function standingOf(engine: Engine, signal: AbortSignal): Promise<Standing> {
   try {
     return await readStanding(engine, signal)
@@ -70,19 +66,19 @@ async function standingOf(engine: Engine, signal: AbortSignal): Promise<Standing
   }
 }
 
-/** How long an engine may be busy with the key before; milliseconds. */
+/** How long Docker may stay busy with the previous key. */
 const busyMs = 20_000
 const betweenMs = 1000
-/** An engine that gets the right key just after a wrong one breaks off every request with it (seen with 20.10); milliseconds. */
+/** Docker 20.10 aborts every request with the right key if it arrives just after a wrong one. */
 const afterWrongMs = 5000
 
-/** The engine's answer to a key, which may come long after the key was taken. */
+/** Tracks Docker's response, which may arrive long after the key was accepted. */
 interface Offer {
   answered: boolean
   refused: AppError | null
 }
 
-/** The first that opens it: a manager that was away while the key was rotated still has the one before. */
+/** Tries each key in order, because a manager that was down during a rotation still needs an older one. */
 async function sendFirst(
   engine: Engine,
   [key, next, ...others]: readonly [string, ...string[]],
@@ -98,7 +94,7 @@ async function sendFirst(
   }
 }
 
-/** Resolves when the engine took the key, even while it waits for a leader. */
+/** Resolves once Docker accepts the key, even if there is no leader yet. */
 export async function sendKey(
   engine: Engine,
   key: string,
@@ -112,7 +108,7 @@ export async function sendKey(
     } catch (error) {
       if (error instanceof AppError && error.code === 'swarm.unlockKeyWrong')
         await pause(afterWrongMs, signal)
-      // Right after a wrong key the engine may still be busy with that one: neither key is right or wrong then.
+      // Docker may still be processing a previous wrong key, in which case the failure says nothing about this one.
       if (!isBusy(error) || Date.now() > deadline || signal.aborted) throw error
       await pause(betweenMs, signal)
       if ((await lockOf(engine, signal)) === 'open') return { answered: true, refused: null }
@@ -120,12 +116,12 @@ export async function sendKey(
   }
 }
 
-/** Any other failure would come again: only this one says that the engine's swarm part was still stopping or starting. */
+/** These errors mean that Docker's swarm component was stopping or starting. No other is worth retrying. */
 const isBusy = (error: unknown): boolean =>
   error instanceof AppError &&
   (error.code === 'link.lost' || /swarm component could not be started/i.test(engineWords(error.cause)))
 
-/** The request stays under way when this resolves: an engine on a busy machine may not have read it yet. */
+/** The request is left open when this resolves, because a busy daemon may not have read it yet. */
 async function offerKey(engine: Engine, key: string, kept: boolean, signal: AbortSignal): Promise<Offer> {
   const given = new AbortController()
   const giveUp = (): void => given.abort(signal.reason)
@@ -154,7 +150,7 @@ async function offerKey(engine: Engine, key: string, kept: boolean, signal: Abor
   }
 }
 
-/** Seen twice: while a wrong key is tried, the engine shows another state for a moment. */
+/** Requires two consecutive readings, because Docker briefly appears unlocked while it tries a wrong key. */
 async function noLongerLocked(engine: Engine, signal: AbortSignal): Promise<void> {
   for (let seen = 0; seen < 2 && !signal.aborted;) {
     await pause(lookEveryMs, signal)
@@ -162,7 +158,7 @@ async function noLongerLocked(engine: Engine, signal: AbortSignal): Promise<void
   }
 }
 
-/** A locked engine says so at once, unless its machine is busy; one that looks for a leader is silent for many seconds. */
+/** A locked node responds immediately unless it is busy. One that is looking for a leader hangs for many seconds. */
 async function lockOf(engine: Engine, signal: AbortSignal): Promise<'locked' | 'open' | 'silent'> {
   const limit = AbortSignal.timeout(answerMs)
   try {
@@ -180,7 +176,7 @@ function refusal(error: unknown, kept: boolean): AppError {
   if (/invalid key/i.test(words)) {
     return new AppError(
       'swarm.unlockKeyWrong',
-      kept ? 'The kept key does not open this swarm (any more).' : 'This key does not open the swarm.',
+      kept ? 'The saved unlock key is incorrect or out of date.' : 'The unlock key is incorrect.',
       { field: 'key' },
     )
   }
@@ -188,7 +184,7 @@ function refusal(error: unknown, kept: boolean): AppError {
   return swarmError(error, 'the swarm')
 }
 
-/** Until the manager shows a working swarm; one that nobody leads yet is unlocked all the same. */
+/** Succeeds even if no leader appears in time, because the node is still unlocked. */
 async function* untilLed(
   tools: Pick<StepTools, 'engine'>,
   offer: Readonly<Offer>,
@@ -196,7 +192,7 @@ async function* untilLed(
 ): AsyncGenerator<StepSighting> {
   const deadline = Date.now() + patienceMs
   const steps = (second: 'running' | 'done' | 'skipped', detail: string): StepSighting['steps'] => [
-    { title: 'Unlock this manager', state: 'done', detail: 'The key was right' },
+    { title: 'Unlock this manager', state: 'done', detail: 'Key accepted' },
     { title: 'Wait for a leader', state: second, detail },
   ]
   const waiting = 'Unlocked; waiting for the swarm to have a leader'
@@ -206,11 +202,11 @@ async function* untilLed(
   while (!signal.aborted && Date.now() <= deadline) {
     try {
       const engine = await tools.engine(signal)
-      checkManager(await askJson(engine, { path: '/info', about: 'the engine itself' }, signal))
+      checkManager(await askJson(engine, { path: '/info', about: 'Docker' }, signal))
       isLed = true
       yield { state: 'running', progress: null, detail: led, log: [led], steps: steps('done', '') }
       const lacks = await lacksOverlays(engine, signal)
-      const detail = lacks ? `${led}, but this engine makes no overlay networks. ${overlaysHint}` : led
+      const detail = lacks ? `${led}, but this node cannot create overlay networks. ${overlaysHint}` : led
       yield {
         state: 'converged',
         progress: null,
@@ -219,18 +215,18 @@ async function* untilLed(
         steps: [
           ...steps('done', ''),
           ...(lacks
-            ? [{ title: 'Take part in overlay networks', state: 'skipped', detail: overlaysHint } as const]
+            ? [{ title: 'Check overlay networking', state: 'skipped', detail: overlaysHint } as const]
             : []),
         ],
       }
       return
     } catch (error) {
       if (signal.aborted) break
-      // Until the engine has answered, it may not have looked at the key yet.
+      // Until Docker responds, it may not have checked the key yet.
       if (offer.answered && error instanceof AppError && error.code === 'swarm.locked') {
         throw (
           offer.refused ??
-          new AppError('swarm.unlockKeyWrong', 'This key does not open the swarm: it is locked still.')
+          new AppError('swarm.unlockKeyWrong', 'The unlock key is incorrect. The swarm is still locked.')
         )
       }
       const because = error instanceof AppError ? error.message : ''

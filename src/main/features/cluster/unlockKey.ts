@@ -1,4 +1,4 @@
-// The key that unlocks a swarm's managers: a secret, read to be shown once or to be kept.
+// Reads, saves and deletes a swarm's unlock key.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -9,16 +9,13 @@ import { parseRecord, text } from '../../core/docker/fields.ts'
 
 const unlockKeyRecord = z.object({ UnlockKey: text })
 
-/** Empty where autolock is off. GET /swarm/unlockkey. @throws AppError `swarm.*` */
+/** Returns an empty string if autolock is off. Throws `swarm.*`. */
 export async function readUnlockKey(engine: Engine, signal: AbortSignal): Promise<string> {
   const raw = await askJson(engine, { path: '/swarm/unlockkey', about: 'the unlock key' }, signal)
   return parseRecord(unlockKeyRecord, raw, 'the unlock key').UnlockKey
 }
 
-/**
- * Keeps the present key of the engine's swarm. GET /swarm/unlockkey, GET /info.
- * @returns whether it outlives the program. @throws AppError `engine.conflict` where autolock is off, `swarm.*`
- */
+/** `persistent` means that the key survives a restart. Throws `engine.conflict` if autolock is off, or `swarm.*`. */
 export async function keepPresentKey(
   engine: Engine,
   unlockKeys: Pick<UnlockKeys, 'keep'>,
@@ -27,14 +24,14 @@ export async function keepPresentKey(
   const key = await readUnlockKey(engine, signal)
   const { swarmId } = await readStanding(engine, signal)
   if (key === '' || swarmId === null) {
-    throw new AppError('engine.conflict', 'Autolock is off: there is no key to keep.', {
+    throw new AppError('engine.conflict', 'There is no key to save because autolock is off.', {
       hint: 'Turn autolock on first.',
     })
   }
   return unlockKeys.keep(swarmId, key)
 }
 
-/** As the user wants it; nothing to forget is fine. */
+/** Succeeds even if no key is saved. */
 export async function forgetKey(
   unlockKeys: Pick<UnlockKeys, 'forget'>,
   swarmId: string | null,

@@ -1,4 +1,4 @@
-// What unlocking the connected manager would do.
+/** Throws `engine.conflict` if the node is not locked, `swarm.none`, or `input.invalid` without a key. */
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readStanding } from '../../core/docker/membership.ts'
@@ -8,7 +8,6 @@ import { wholeSecret } from '../../core/docker/secretTexts.ts'
 import { notLocked, type UnlockAction } from './unlockAction.ts'
 import type { ClusterTools } from './tools.ts'
 
-/** GET /info. Errors: `engine.conflict` where it is not locked, `swarm.none`, `input.invalid` without any key. */
 export async function unlockPreview(
   engine: Engine,
   action: UnlockAction,
@@ -20,18 +19,18 @@ export async function unlockPreview(
   const swarmId = unlockKeys.lastSwarm(connection.id)
   if (action.key !== undefined) wholeSecret(action.key, 'key')
   else if (swarmId === null || unlockKeys.kept(swarmId) === null) {
-    throw new AppError('input.invalid', 'No unlock key is kept for this swarm.', { field: 'key' })
+    throw new AppError('input.invalid', 'No unlock key is saved for this swarm.', { field: 'key' })
   }
   const { name } = standing
   return {
     title: `Unlock the swarm on ${name}?`,
-    intro: action.key === undefined ? 'With the kept key.' : '',
+    intro: action.key === undefined ? 'Swarmdeck uses the saved key.' : '',
     consequences: [
-      consequence('ok', `${name} takes part as a manager again.`, 'Its tasks start again where they should.'),
+      consequence('ok', `${name} rejoins the swarm as a manager.`, 'Its tasks restart as needed.'),
       consequence(
         'hold',
-        'Each locked manager is unlocked on its own.',
-        'The swarm decides again once a majority of them is.',
+        'Each locked manager must be unlocked separately.',
+        'Quorum is restored once a majority of the managers is unlocked.',
       ),
     ],
     confirm: 'Unlock swarm',

@@ -1,4 +1,3 @@
-// Autolock: the key is shown once after it is new, and closing waits until it is stored; nothing keeps it afterwards.
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -35,7 +34,7 @@ async function switchOn(extra: Answers = {}) {
 }
 
 describe('switching autolock on', () => {
-  it('waits until it is done, then shows the key and lets go only once it is stored', async () => {
+  it('shows the key when finished and stays open until the user has stored it', async () => {
     const drawn = await switchOn()
     expect(drawn.inputsOf('swarm.unlockKey')).toEqual([])
     drawn.operate({ ...running, state: 'converged' })
@@ -52,10 +51,10 @@ describe('switching autolock on', () => {
     await waitFor(() => expect(screen.queryByText(key)).toBeNull())
   })
 
-  it('says where the key is kept and whether it outlives the program, and keeps it on request', async () => {
+  it('saves the key on request and explains how long it is stored', async () => {
     const drawn = await switchOn()
     drawn.operate({ ...running, state: 'converged' })
-    const keep = await screen.findByRole('checkbox', { name: 'Keep it in Swarmdeck' })
+    const keep = await screen.findByRole('checkbox', { name: 'Save the key in Swarmdeck' })
     expect(
       await screen.findByText('Kept only until Swarmdeck closes. There is no keychain here.'),
     ).toBeVisible()
@@ -65,19 +64,19 @@ describe('switching autolock on', () => {
     expect(drawn.inputsOf('swarm.keepUnlockKey')).toEqual([{ connectionId: 'c1', keep: true }])
   })
 
-  it('does not pretend to keep a key that could not be kept', async () => {
+  it('clears the checkbox if saving the key fails', async () => {
     const drawn = await switchOn({
       'swarm.keepUnlockKey': () => Promise.reject(new AppError('store.failed', 'The disk is full.')),
     })
     drawn.operate({ ...running, state: 'converged' })
-    const keep = await screen.findByRole('checkbox', { name: 'Keep it in Swarmdeck' })
+    const keep = await screen.findByRole('checkbox', { name: 'Save the key in Swarmdeck' })
     await waitFor(() => expect(keep).toBeEnabled())
     await userEvent.click(keep)
     expect(await screen.findByText('The disk is full.')).toBeVisible()
     expect(keep).not.toBeChecked()
   })
 
-  it('shows no key where it failed, and can be closed', async () => {
+  it('shows no key and can be closed if the operation fails', async () => {
     const drawn = await switchOn()
     drawn.operate({
       ...running,
@@ -90,7 +89,7 @@ describe('switching autolock on', () => {
     await waitFor(() => expect(screen.queryByText('The engine refused it.')).toBeNull())
   })
 
-  it('reads the key again where that failed', async () => {
+  it('can retry loading the key', async () => {
     let tries = 0
     const drawn = await switchOn({
       'swarm.unlockKey': () => {
@@ -106,9 +105,9 @@ describe('switching autolock on', () => {
 })
 
 describe('with autolock on', () => {
-  it('the key is read only when it is asked for, and forgotten after', async () => {
+  it('loads the key only on request and does not cache it', async () => {
     const drawn = drawCluster(panel({ autolock: true, unlockKeyKept: true }), { answers })
-    expect(screen.getByText(/Swarmdeck keeps the key/)).toBeVisible()
+    expect(screen.getByText(/The key is saved in Swarmdeck/)).toBeVisible()
     expect(drawn.inputsOf('swarm.unlockKey')).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Show the key…' }))
     expect(await screen.findByText(key)).toBeVisible()
@@ -119,7 +118,7 @@ describe('with autolock on', () => {
     expect(drawn.inputsOf('swarm.unlockKey')).toHaveLength(2)
   })
 
-  it('switching it off asks first', async () => {
+  it('asks for confirmation before turning off', async () => {
     const drawn = drawCluster(panel({ autolock: true }), {
       answers: { ...answers, 'actions.preview': () => preview({ confirm: 'Switch autolock off' }) },
     })
@@ -133,7 +132,7 @@ describe('with autolock on', () => {
   })
 })
 
-it('on a read-only connection nothing can be switched or shown, and it says why', async () => {
+it('disables all controls with a reason on a read-only connection', async () => {
   const drawn = drawCluster(panel({ autolock: true }), {
     answers,
     picture: { connection: connection({ readOnly: true }) },

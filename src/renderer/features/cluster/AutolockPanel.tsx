@@ -1,4 +1,4 @@
-// Autolock: whether managers wait for a key after a restart, and the key itself on request.
+// Turns autolock on or off, and shows or rotates the unlock key.
 import { Button, Switch } from '@mantine/core'
 import { useId } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -24,7 +24,6 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
   const blocked = useBlocked('admin')
   const words = useId()
   const on = details?.autolock ?? false
-  /** Asks, waits until it is done, then shows the new key once. */
   const askWithKey = (action: ActionInput) =>
     openDialog(provisionalTitle([action]), (control) => (
       <UnlockKeyDialog connectionId={connectionId} action={action} control={control} />
@@ -50,13 +49,13 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
       }
     >
       {details === null ? (
-        <LoadingRows label="Reading autolock" rows={2} />
+        <LoadingRows label="Loading autolock status" rows={2} />
       ) : (
         <>
-          <p id={words} className={classes.words}>
+          <p id={words} className={classes.description}>
             {on
-              ? `On. After a restart each manager waits for the unlock key. ${details.unlockKeyKept ? 'Swarmdeck keeps the key.' : 'Swarmdeck does not keep the key.'}`
-              : "Off. Whoever copies a manager's disk can read its Raft keys. When on, each manager waits for the key after a restart."}
+              ? `On. Each manager must be unlocked with the key after a restart. ${details.unlockKeyKept ? 'The key is saved in Swarmdeck.' : 'The key is not saved in Swarmdeck.'}`
+              : "Off. Anyone with a copy of a manager's disk can read its Raft keys. With autolock on, each manager must be unlocked after a restart."}
             {blocked !== null && <span className={classes.faint}> {blocked}.</span>}
           </p>
           {on && (
@@ -65,7 +64,7 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
                 <Button
                   variant="default"
                   onClick={() =>
-                    openDialog('The unlock key of this swarm', (control) => (
+                    openDialog('Swarm unlock key', (control) => (
                       <UnlockKey connectionId={connectionId} onClose={control.close} />
                     ))
                   }

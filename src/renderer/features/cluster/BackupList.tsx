@@ -1,4 +1,4 @@
-// The backups kept here, newest first: when and where from, how large; save, check or delete each.
+// Lists Raft backups, newest first, with actions to save, verify and delete them.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconCopy, IconDotsVertical, IconDownload, IconTrash } from '@tabler/icons-react'
 import { useMutation } from '@tanstack/react-query'
@@ -19,7 +19,6 @@ import { tellFailure } from '../connections/tellFailure.ts'
 import classes from './Cluster.module.css'
 import { backupFileName, engineInWords } from './backupFacts.ts'
 
-/** Older ones are folded. */
 const mostShown = 3
 
 export function BackupList({ backups }: { readonly backups: readonly Backup[] }) {
@@ -75,7 +74,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
   const name = `backup of ${node}`
   return (
     <li className={classes.backup}>
-      <div className={classes.backupWords}>
+      <div className={classes.backupInfo}>
         <span>
           <b>{node}</b> <RelativeTime at={at} suffix="ago" />
         </span>
@@ -83,7 +82,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
           <span className={classes.faint}>
             {formatBytes(bytes)}
             {engineInWords(backup)}
-            {autolock && ' · needs the unlock key of that time'} ·{' '}
+            {autolock && ' · requires its original unlock key'} ·{' '}
             <code title={sha256}>{sha256.slice(0, 8)}</code>
           </span>
         ) : (
@@ -104,7 +103,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
       )}
       <Menu position="bottom-end">
         <Menu.Target>
-          <ActionIcon size="xs" aria-label={`More about the ${name}`}>
+          <ActionIcon size="xs" aria-label={`Actions for the ${name}`}>
             <IconDotsVertical size={15} stroke={1.6} aria-hidden />
           </ActionIcon>
         </Menu.Target>
@@ -136,15 +135,14 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
   )
 }
 
-// Brings a backup's archive into the page, piece by piece, and hands it to the user as a file.
+/** In bytes. */
 
-/** Bytes. */
 interface SaveProgress {
   readonly done: number
   readonly total: number
 }
 
-/** @throws AppError `backup.damaged` where it ends early, `cancelled`, or as the stream does */
+/** Downloads the archive as a file. Throws `backup.damaged` if it is truncated, `cancelled`, or a stream error. */
 async function saveBackup(
   client: Client,
   backup: Backup,
@@ -159,14 +157,12 @@ async function saveBackup(
     done += bytes.length
     onProgress({ done, total: backup.bytes })
   }
-  if (signal.aborted) throw new AppError('cancelled', 'Saving the backup was cancelled.')
+  if (signal.aborted) throw new AppError('cancelled', 'Saving the backup was canceled.')
   if (done !== backup.bytes) {
     throw new AppError('backup.damaged', `The archive ended after ${done} of ${backup.bytes} bytes.`)
   }
   saveFile(new Blob(pieces, { type: 'application/gzip' }), backupFileName(backup))
 }
-
-// Deletes one copy from this machine, after a look at what it is.
 
 interface DeleteBackupProps {
   readonly backup: Backup
@@ -184,17 +180,17 @@ function DeleteBackup({ backup, onClose, onDeleted }: DeleteBackupProps) {
     <ConfirmForm
       intro={`${backup.node}, ${formatExact(backup.at)}, ${formatBytes(backup.bytes)}.`}
       consequences={[
-        { tone: 'bad', text: 'The copy is gone from this machine.', detail: backup.path },
+        { tone: 'bad', text: 'The backup file is deleted.', detail: backup.path },
         ...(backup.autolock
           ? [
               {
                 tone: 'warn' as const,
-                text: 'An unlock key that is kept with it is forgotten.',
-                detail: 'Files saved elsewhere open only with the key of that time.',
+                text: 'Any unlock key saved with it is also deleted.',
+                detail: 'You still need that key to restore copies of this backup.',
               },
             ]
           : []),
-        { tone: 'ok', text: 'The swarm is not touched.', detail: 'Files saved elsewhere stay as they are.' },
+        { tone: 'ok', text: 'The swarm is not affected.', detail: 'Copies saved elsewhere are not deleted.' },
       ]}
       typedName={backup.node}
       confirm="Delete backup"

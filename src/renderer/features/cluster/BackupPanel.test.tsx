@@ -1,4 +1,3 @@
-// Backups: how old the last one is, making one without losing quorum unasked, and what becomes of those that are kept.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it, vi } from 'vitest'
@@ -36,28 +35,28 @@ const oneManager = [
   }),
 ]
 const menuOf = async (name: string) => {
-  await userEvent.click(await screen.findByRole('button', { name: `More about the backup of ${name}` }))
+  await userEvent.click(await screen.findByRole('button', { name: `Actions for the backup of ${name}` }))
 }
 
-describe('the age of the last one', () => {
-  it('is a warning after a week, with what is kept below it', async () => {
+describe('the backup age', () => {
+  it('is a warning after a week, shown above the backup list', async () => {
     draw()
     expect(await screen.findByText('9 d old')).toBeVisible()
-    expect(screen.getByText(/The last copy of the Raft state left this swarm/)).toHaveTextContent('9 d ago')
-    expect(screen.getByText(/needs the unlock key of that time/)).toBeVisible()
-    expect(screen.getByText(/Stops the engine on node2 for some seconds/)).toHaveTextContent(
-      'Quorum stays, 2 of 3.',
+    expect(screen.getByText(/The Raft state was last backed up/)).toHaveTextContent('9 d ago')
+    expect(screen.getByText(/requires its original unlock key/)).toBeVisible()
+    expect(screen.getByText(/Stops Docker on node2 for a few seconds/)).toHaveTextContent(
+      'Quorum is maintained with 2 of 3 managers.',
     )
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('is none where there is none, and says what is at stake', async () => {
+  it('explains the risk if there is no backup', async () => {
     draw({ answers: { 'swarm.backups': () => [] } })
     expect(await screen.findByText('None yet')).toBeVisible()
-    expect(screen.getByText(/No copy of the Raft state has left this swarm yet/)).toBeVisible()
+    expect(screen.getByText(/This swarm has no backup yet/)).toBeVisible()
   })
 
-  it('is not guessed at where the list cannot be read', async () => {
+  it('is hidden if the list cannot be loaded', async () => {
     draw({
       answers: { 'swarm.backups': () => Promise.reject(new AppError('internal', 'The folder is gone.')) },
     })
@@ -66,13 +65,13 @@ describe('the age of the last one', () => {
   })
 })
 
-describe('making one', () => {
-  it('recommends a manager that does not lead, and runs for the one that is chosen', async () => {
+describe('creating a backup', () => {
+  it('recommends a non-leader and backs up the selected manager', async () => {
     const drawn = draw()
     await userEvent.click(await screen.findByRole('button', { name: 'Back up now…' }))
     expect(await screen.findByRole('radio', { name: 'node2' })).toBeChecked()
     expect(screen.getByRole('radio', { name: 'node2' })).toHaveAccessibleDescription('recommended')
-    expect(screen.getByRole('radio', { name: 'node1' })).toHaveAccessibleDescription(/leads/)
+    expect(screen.getByRole('radio', { name: 'node1' })).toHaveAccessibleDescription(/leader/)
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('radio', { name: 'node3' }))
     const confirm = screen.getByRole('button', { name: /^Back up node/ })
@@ -85,7 +84,7 @@ describe('making one', () => {
     )
   })
 
-  it('of the only manager waits for consent', async () => {
+  it('requires consent for the only manager', async () => {
     const drawn = draw({ picture: { nodes: oneManager } })
     expect(await screen.findByText(/It is the only manager/)).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Back up now…' }))
@@ -102,22 +101,22 @@ describe('making one', () => {
     )
   })
 
-  it('is not begun twice', async () => {
+  it('is disabled while another backup is running', async () => {
     const drawn = draw()
     await screen.findByText('9 d old')
     drawn.operate(operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }))
     await waitFor(() =>
       expect(screen.getByRole('button', { name: 'Back up now…' })).toHaveAccessibleDescription(
-        'A backup is being made',
+        'A backup is in progress',
       ),
     )
   })
 })
 
-describe('a kept one', () => {
+describe('a stored backup', () => {
   const archive = 'abcdef'
 
-  it('is saved as a file that names where it came from', async () => {
+  it('is saved as a file named after its cluster and node', async () => {
     const saved: { name: string; bytes: string }[] = []
     let blob = new Blob([])
     vi.spyOn(URL, 'createObjectURL').mockImplementation((given) => {
@@ -143,7 +142,7 @@ describe('a kept one', () => {
     vi.restoreAllMocks()
   })
 
-  it('shows how far saving is, and stops on request without saving anything', async () => {
+  it('shows download progress and saves nothing if canceled', async () => {
     const click = vi.spyOn(HTMLAnchorElement.prototype, 'click').mockImplementation(() => {})
     draw({
       answers: {
@@ -166,7 +165,7 @@ describe('a kept one', () => {
     vi.restoreAllMocks()
   })
 
-  it('that ends early is not handed over as if it were whole', async () => {
+  it('is not saved if the download is truncated', async () => {
     const click = vi.spyOn(HTMLAnchorElement.prototype, 'click').mockImplementation(() => {})
     draw({
       answers: {
@@ -182,7 +181,7 @@ describe('a kept one', () => {
     vi.restoreAllMocks()
   })
 
-  it('is deleted after a look at what it is', async () => {
+  it('is deleted after confirmation', async () => {
     const drawn = draw()
     await menuOf('node3')
     await userEvent.click(await screen.findByRole('menuitem', { name: 'Delete…' }))
@@ -196,7 +195,7 @@ describe('a kept one', () => {
 })
 
 describe('restoring', () => {
-  it('names the backup first, then asks with the key of that time and the name typed; the key is not kept', async () => {
+  it('asks for a backup, its unlock key and the typed name, and does not cache the key', async () => {
     const drawn = draw({
       answers: {
         'actions.preview': () =>
@@ -215,7 +214,7 @@ describe('restoring', () => {
     await userEvent.click(dialog.getByRole('button', { name: 'Preview restore' }))
     const confirm = await dialog.findByRole('button', { name: 'Restore backup' })
     expect(confirm).toBeDisabled()
-    const address = dialog.getByRole('textbox', { name: /Address that the other nodes/ })
+    const address = dialog.getByRole('textbox', { name: /Advertise address/ })
     await userEvent.type(address, 'a b')
     expect(dialog.getByText(/An address holds no spaces/)).toBeVisible()
     await userEvent.clear(address)
@@ -234,25 +233,25 @@ describe('restoring', () => {
     )
   })
 
-  it('asks for no key where the swarm had no autolock', async () => {
+  it('does not ask for a key if autolock was off', async () => {
     draw()
     await userEvent.click(await screen.findByRole('button', { name: 'Restore…' }))
     await userEvent.click(await screen.findByRole('radio', { name: /node3/ }))
     await userEvent.click(screen.getByRole('button', { name: 'Preview restore' }))
-    expect(await screen.findByRole('textbox', { name: /Address that the other nodes/ })).toBeVisible()
+    expect(await screen.findByRole('textbox', { name: /Advertise address/ })).toBeVisible()
     expect(screen.queryByLabelText(/Unlock key/)).toBeNull()
   })
 
-  it('says where to put a file that was saved elsewhere, and finds it there', async () => {
+  it('explains where to copy a backup file and finds it on refresh', async () => {
     let kept: readonly unknown[] = []
     draw({ answers: { 'swarm.backups': () => kept } })
     await userEvent.click(await screen.findByRole('button', { name: 'Restore…' }))
-    expect(await screen.findByText(/No backup is kept here/)).toBeVisible()
+    expect(await screen.findByText(/No backups found/)).toBeVisible()
     expect(await screen.findByText('/data/backups')).toBeVisible()
     const go = screen.getByRole('button', { name: 'Preview restore' })
     expect(go).toBeDisabled()
     kept = [backup({ node: 'i8f3', engineVersion: '' })]
-    await userEvent.click(screen.getByRole('button', { name: 'Look again' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Refresh' }))
     expect(await screen.findByRole('radio', { name: /i8f3/ })).toBeChecked()
     expect(screen.queryByText(/Engine/)).toBeNull()
     expect(go).toBeEnabled()
@@ -260,7 +259,7 @@ describe('restoring', () => {
   })
 })
 
-it('on a read-only connection backups may be saved, but none is made, restored or deleted', async () => {
+it('allows only saving backups on a read-only connection', async () => {
   draw({ picture: { connection: connection({ readOnly: true }) } })
   for (const name of ['Back up now…', 'Restore…']) {
     const button = await screen.findByRole('button', { name })

@@ -1,4 +1,4 @@
-// The copies of the swarm's Raft state that are kept here: how old the last one is, a new one, and what to do with each.
+// Shows the age of the latest Raft backup, and offers to create, restore and manage backups.
 import { Checkbox, Radio, Button } from '@mantine/core'
 import { IconDownload } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -41,7 +41,7 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   const list = backups.data
   const last = list?.[0] ?? null
   const first = choices[0]
-  const unfit = isRunning ? 'A backup is being made' : first === undefined ? 'No manager is known yet' : null
+  const unfit = isRunning ? 'A backup is in progress' : first === undefined ? 'No manager is known yet' : null
   const backUp = () =>
     openDialog('Back up the swarm', (control) => (
       <BackUpDialog connectionId={connectionId} nodes={nodes} nodeId={nodeId} control={control} />
@@ -62,14 +62,14 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
             onRetry={() => void backups.refetch()}
           />
         )}
-        {list === undefined && backups.error === null && <LoadingRows label="Reading the backups" rows={2} />}
+        {list === undefined && backups.error === null && <LoadingRows label="Loading backups" rows={2} />}
         {list !== undefined && (
-          <p className={classes.words}>
+          <p className={classes.description}>
             {last === null ? (
-              'No copy of the Raft state has left this swarm yet: if all managers are lost, so is the cluster state.'
+              'This swarm has no backup yet. If you lose all managers, you lose its Raft state: the definitions of all services, secrets, configs and networks.'
             ) : (
               <>
-                The last copy of the Raft state left this swarm <RelativeTime at={last.at} suffix="ago" />.
+                The Raft state was last backed up <RelativeTime at={last.at} suffix="ago" />.
               </>
             )}
           </p>
@@ -88,8 +88,8 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
         </div>
         {first !== undefined && (
           <p className={classes.note}>
-            Stops the engine on {first.name} for some seconds, copies
-            {last === null ? ' the Raft state' : ` about ${formatBytes(last.bytes)}`}, starts it again.{' '}
+            Stops Docker on {first.name} for a few seconds, copies
+            {last === null ? ' the Raft state' : ` about ${formatBytes(last.bytes)}`}, then restarts Docker.{' '}
             {quorumMeanwhile(choices.length, choices.filter((each) => each.reachable).length).words}
           </p>
         )}
@@ -99,19 +99,17 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   )
 }
 
-/** One clock for this word alone, so that the panel is not drawn each second. */
+/** A separate component, so that the whole panel does not rerender every second. */
 function Age({ last }: { readonly last: Parameters<typeof backupAge>[0] }) {
   const { status, word } = backupAge(last, useNow())
   return <StatusWord status={status}>{word}</StatusWord>
 }
 
-// Makes a backup: which manager is copied, what stops meanwhile, and consent where the swarm has no quorum for that time.
-
 interface BackUpDialogProps {
   readonly connectionId: string
-  /** With a manager among them. */
+  /** Must include at least one manager. */
   readonly nodes: readonly SwarmNode[]
-  /** The one that the connection goes through. */
+  /** The ID of the connected node. */
   readonly nodeId: string | null
   readonly control: DialogControl
 }
@@ -122,7 +120,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
   const node = chosen ?? choices[0]?.reference ?? ''
   const [consent, setConsent] = useState(false)
   const { holds } = quorumMeanwhile(choices.length, choices.filter((each) => each.reachable).length)
-  // Asked about as if consented, so that what would happen is read before the tick.
+  // Preview as if consent were given, so that the user can read the consequences before agreeing.
   const previewed = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'swarm.backup', node, consent: !holds }],
     [node, holds],
@@ -139,7 +137,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
       held={!holds && !consent}
     >
       {choices.length > 1 && (
-        <Radio.Group label="Which manager" value={node} onChange={setChosen}>
+        <Radio.Group label="Manager to back up" value={node} onChange={setChosen}>
           <div className={classes.choices}>
             {choices.map((choice, index) => (
               <Radio
@@ -156,7 +154,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
       )}
       {!holds && (
         <Checkbox
-          label="I accept that nothing can be changed in the swarm for these seconds"
+          label="I accept that the swarm cannot be changed for a few seconds"
           checked={consent}
           onChange={(event) => setConsent(event.currentTarget.checked)}
         />
@@ -165,7 +163,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
   )
 }
 
-/** The recommended one first. @param test whether links that nobody has tried yet are tested now */
+/** Lists the recommended manager first. If `test` is true, also tests any untested node connections. */
 function useChoices(
   connectionId: string,
   nodes: readonly SwarmNode[],
@@ -180,7 +178,7 @@ function useChoices(
     for (const { id, manager } of nodes) {
       if (manager === null || asked.current.has(id) || links.get(id)?.state.state !== 'untested') continue
       asked.current.add(id)
-      // What came of it is told with the links.
+      // The result arrives through `useNodeLinks`.
       client.nodes.testLink({ connectionId, node: id }).catch(() => {})
     }
   }, [client, connectionId, nodes, links, test])

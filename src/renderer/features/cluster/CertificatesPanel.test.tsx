@@ -1,4 +1,3 @@
-// Certificates: what is left of each, what is late, what is not known and why, and a rotation under way.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -17,7 +16,7 @@ const lasting = (hostname: string, days: number, part: Partial<NodeCertificate> 
     nodeId: hostname,
     hostname,
     from: new Date(Date.now() - (90 - days) * day).toISOString(),
-    // A minute more, so that rounding does not take a day off.
+    // Add two minutes, so that rounding down does not drop a day.
     until: new Date(Date.now() + days * day + 120_000).toISOString(),
     ...part,
   })
@@ -31,41 +30,41 @@ const pictureOf = (nodes: SwarmNode[]) => applyChanges(emptyPicture, [change({ r
 const bar = async (name: string) =>
   within((await screen.findAllByRole('listitem')).find((each) => each.textContent?.includes(name))!)
 
-it('each bar says what is left, and only what is late is marked', async () => {
+it('shows the time left for each certificate and marks overdue renewals', async () => {
   draw([lasting('node1', 71), lasting('node2', 12)])
   expect((await bar('node1')).getByText('71 d')).toBeVisible()
   expect((await bar('node1')).queryByRole('img')).toBeNull()
   expect((await bar('node2')).getByRole('img', { name: /should have been renewed/ })).toBeVisible()
   expect(screen.getByText('node2, in 12 d')).toBeVisible()
   expect(screen.getByText(/valid until 2044/)).toBeVisible()
-  expect(screen.getByText('renews once 45 d are left')).toBeVisible()
+  expect(screen.getByText('renews when less than 45 d remains')).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('one that cannot be read says why and leads to where that is mended', async () => {
+it('explains why a certificate cannot be read and links to the fix', async () => {
   draw([lasting('node1', 71), lasting('node3', 1, { from: null, until: null, error: noWay })])
   const row = await bar('node3')
   expect(row.getByText('There is no way to reach node3.')).toBeVisible()
-  expect(row.getByRole('link', { name: 'Mend the link to node3' })).toHaveAttribute(
+  expect(row.getByRole('link', { name: 'Fix connection to node3' })).toHaveAttribute(
     'href',
     '/c/c1/nodes/node3?tab=machine',
   )
 })
 
-it('where none can be read for the same reason, it is said once', async () => {
+it('shows one message if all certificates fail for the same reason', async () => {
   const error = new AppError('host.noShell', 'A demo has no machines to look into.').toData()
   draw(['node1', 'node2'].map((name) => lasting(name, 1, { from: null, until: null, error })))
   expect(await screen.findByText('A demo has no machines to look into.')).toBeVisible()
   expect(screen.queryByRole('listitem')).toBeNull()
 })
 
-it('one that has not answered yet is waited for, not called unknown', async () => {
+it('shows a node that has not responded yet as being checked', async () => {
   draw([lasting('node1', 71), lasting('node3', 1, { from: null, until: null })])
-  expect((await bar('node3')).getByText('Asking it')).toBeVisible()
-  expect(screen.queryByRole('link', { name: /Mend/ })).toBeNull()
+  expect((await bar('node3')).getByText('Checking')).toBeVisible()
+  expect(screen.queryByRole('link', { name: /Fix connection/ })).toBeNull()
 })
 
-it('many nodes are folded to those that end first', async () => {
+it('collapses a long list to the certificates that expire first', async () => {
   draw(Array.from({ length: 20 }, (_, index) => lasting(`node${index + 1}`, 80 - index)))
   expect(await screen.findAllByRole('listitem')).toHaveLength(12)
   expect(screen.getByText('node20')).toBeVisible()
@@ -74,7 +73,7 @@ it('many nodes are folded to those that end first', async () => {
   expect(screen.getAllByRole('listitem')).toHaveLength(20)
 })
 
-it('a rotation that somebody else began is shown with who is still missing', async () => {
+it('shows a rotation started elsewhere, with the pending nodes', async () => {
   draw([lasting('node1', 89), lasting('node2', 12, { currentRoot: false })], {
     ca: { validUntil: null, fingerprint: '', rotating: true },
   })
@@ -83,21 +82,23 @@ it('a rotation that somebody else began is shown with who is still missing', asy
   expect(screen.getByRole('button', { name: 'Rotate the CA…' })).toHaveAccessibleDescription(
     'The CA is being rotated',
   )
-  expect(screen.getByText(/its end cannot be read/)).toBeVisible()
+  expect(screen.getByText(/expiry date unknown/)).toBeVisible()
 })
 
-it('a rotation that waits only for nodes that are away says what ends it', async () => {
+it('explains how to finish a rotation that is blocked by down nodes', async () => {
   const away = lasting('node9', 12, { nodeId: 'n9', currentRoot: false })
   const part = { ca: { validUntil: null, fingerprint: '', rotating: true } }
   const drawn = draw([lasting('node1', 89), away], part, {
     picture: { ...pictureOf([node({ id: 'n9', hostname: 'node9', state: 'down' })]) },
   })
-  expect(await screen.findByText('It is away: the rotation ends once it is back or removed')).toBeVisible()
+  expect(
+    await screen.findByText('This node is down. The rotation finishes once it is back or removed'),
+  ).toBeVisible()
   drawn.setPicture(pictureOf([node({ id: 'n9', hostname: 'node9' })]))
-  expect(screen.queryByText(/It is away/)).toBeNull()
+  expect(screen.queryByText(/This node is down/)).toBeNull()
 })
 
-it('a rotation begun here counts as its operation does', async () => {
+it('uses the progress of the operation for a rotation started in Swarmdeck', async () => {
   const drawn = draw([lasting('node1', 89), lasting('node2', 12)])
   drawn.operate(operation({ action: { kind: 'swarm.rotateCa' }, progress: { done: 1, total: 5 } }))
   expect(await screen.findByText('1 of 5 nodes have the new root')).toBeVisible()
@@ -105,7 +106,7 @@ it('a rotation begun here counts as its operation does', async () => {
   await waitFor(() => expect(screen.queryByText(/have the new root/)).toBeNull())
 })
 
-it('cannot be rotated on a read-only connection, and says why', () => {
+it('disables rotation with a reason on a read-only connection', () => {
   draw([], {}, { picture: { connection: connection({ readOnly: true }) } })
   expect(screen.getByRole('button', { name: 'Rotate the CA…' })).toHaveAccessibleDescription(
     'This connection is read-only',

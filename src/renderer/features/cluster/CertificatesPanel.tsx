@@ -1,4 +1,4 @@
-// The swarm's root CA, and how long the certificate of each node lasts; the rotation of the CA while it runs.
+// Shows the root CA, the expiry of each node certificate and the progress of a CA rotation.
 import { Button } from '@mantine/core'
 import { IconRotateClockwise2 } from '@tabler/icons-react'
 import { useState, useCallback } from 'react'
@@ -36,7 +36,7 @@ export interface CertificatesPanelProps {
   readonly details: SwarmDetails | null
 }
 
-/** Bars move by hours, not by seconds: one reading of the clock a minute is enough. */
+/** The bars change slowly, so updating once a minute is enough. */
 const clockStepMs = 60_000
 
 export function CertificatesPanel({ connectionId, details }: CertificatesPanelProps) {
@@ -72,14 +72,14 @@ export function CertificatesPanel({ connectionId, details }: CertificatesPanelPr
       {details !== null && <CaRotation connectionId={connectionId} rotating={rotating} rows={rows} />}
       <div className={classes.certificates}>
         {details === null ? (
-          <LoadingRows label="Reading the CA" rows={3} />
+          <LoadingRows label="Loading the CA" rows={3} />
         ) : (
           <Facts details={details} next={rows === null ? null : nextToExpire(rows)} />
         )}
         <div>
           {rows === null ? (
             error === null ? (
-              <LoadingRows label="Reading the certificate of each node" rows={5} />
+              <LoadingRows label="Loading node certificates" rows={5} />
             ) : (
               <ErrorNotice error={error} title="The certificates could not be read." />
             )
@@ -107,9 +107,9 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
           label: 'Root CA',
           value: (
             <>
-              {settings.externalCas.length === 0 ? "Swarm's own" : 'External'}
+              {settings.externalCas.length === 0 ? 'Built-in' : 'External'}
               {ca.validUntil === null ? (
-                <span className={classes.faint}>, its end cannot be read</span>
+                <span className={classes.faint}>, expiry date unknown</span>
               ) : (
                 <span title={formatExact(ca.validUntil)}>, valid until {ca.validUntil.slice(0, 4)}</span>
               )}
@@ -127,7 +127,7 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
           value: (
             <>
               <b className={classes.strong}>{formatSeconds(life)}</b>{' '}
-              <span className={classes.faint}>renewed by each node on its own</span>
+              <span className={classes.faint}>renewed automatically</span>
             </>
           ),
         },
@@ -143,9 +143,9 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
                       {...(next.until === null ? {} : { title: formatExact(next.until) })}
                     >
                       {next.hostname},{' '}
-                      {next.secondsLeft <= 0 ? 'it has ended' : `in ${leftWords(next.secondsLeft)}`}
+                      {next.secondsLeft <= 0 ? 'expired' : `in ${leftWords(next.secondsLeft)}`}
                     </b>{' '}
-                    <span className={classes.faint}>renews once {half} are left</span>
+                    <span className={classes.faint}>renews when less than {half} remains</span>
                   </>
                 ),
               },
@@ -155,19 +155,16 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
   )
 }
 
-// The rotation of the root CA while it runs: how many nodes have a certificate of the new root.
-
 interface CaRotationProps {
   readonly connectionId: string
   readonly rotating: boolean
-  /** null while they are read. */
+  /** Null while loading. */
   readonly rows: readonly CertificateRow[] | null
 }
 
-/** So many nodes that are still missing are named. */
 const mostNamed = 4
 
-/** Nothing unless a rotation is under way, whoever began it. */
+/** Renders only during a rotation, including one started outside Swarmdeck. */
 function CaRotation({ connectionId, rotating, rows }: CaRotationProps) {
   const nodesById = useClusterSelect((picture) => picture.nodesById)
   const operation = useSwarmOperations(connectionId).find(
@@ -197,7 +194,7 @@ function CaRotation({ connectionId, rotating, rows }: CaRotationProps) {
       )}
       {away.length > 0 && away.length === missing.length && (
         <span className={classes.faint}>
-          {away.length === 1 ? 'It is away' : 'They are away'}: the rotation ends once{' '}
+          {away.length === 1 ? 'This node is down' : 'These nodes are down'}. The rotation finishes once{' '}
           {away.length === 1 ? 'it is' : 'they are'} back or removed
         </span>
       )}
@@ -205,30 +202,28 @@ function CaRotation({ connectionId, rotating, rows }: CaRotationProps) {
   )
 }
 
-// One bar a node: what is left of its certificate's life. Where it is not known, why, and where to mend that.
-
 interface CertificateBarsProps {
   readonly connectionId: string
   readonly rows: readonly CertificateRow[]
 }
 
-/** More than these are folded: those that end first are shown. */
+/** Longer lists initially show only the certificates that expire first. */
 const mostRows = 12
 
 function CertificateBars({ connectionId, rows }: CertificateBarsProps) {
   const [all, setAll] = useState(false)
   const reason = commonReason(rows)
-  if (rows.length === 0) return <p className={classes.note}>No node has told of its certificate yet.</p>
+  if (rows.length === 0) return <p className={classes.note}>No node has reported its certificate yet.</p>
   if (reason !== null && (rows.length > 1 || reason.code === 'host.noShell')) {
     return (
       <div className={classes.unknownAll}>
         <p>
-          <StatusGlyph status="idle" size={14} /> <b>How long they last is not known.</b>
+          <StatusGlyph status="idle" size={14} /> <b>Certificate expiry dates are unavailable.</b>
         </p>
         <p>{reason.message}</p>
         <p>
           {reason.hint}{' '}
-          {reason.code === 'nodeLink.none' && <Link to={address.nodes(connectionId)}>Open the nodes</Link>}
+          {reason.code === 'nodeLink.none' && <Link to={address.nodes(connectionId)}>View nodes</Link>}
         </p>
       </div>
     )
@@ -236,14 +231,14 @@ function CertificateBars({ connectionId, rows }: CertificateBarsProps) {
   const shown = all ? rows : soonestFirst(rows, mostRows)
   return (
     <>
-      <ul className={classes.bars} aria-label="Certificates of the nodes">
+      <ul className={classes.bars} aria-label="Node certificates">
         {shown.map((row) => (
           <CertificateBar key={row.nodeId} connectionId={connectionId} row={row} />
         ))}
       </ul>
       {rows.length > mostRows && (
         <Button variant="subtle" size="xs" aria-expanded={all} onClick={() => setAll(!all)}>
-          {all ? `Show the ${mostRows} that end first` : `Show all ${rows.length}`}
+          {all ? `Show the ${mostRows} that expire first` : `Show all ${rows.length}`}
         </Button>
       )}
     </>
@@ -262,9 +257,9 @@ function CertificateBar({
     return (
       <li className={classes.bar}>
         <span className={classes.barName}>{hostname}</span>
-        <span className={classes.barWhy}>
+        <span className={classes.barReason}>
           <StatusGlyph status="busy" size={13} label="Waiting" />
-          <span>Asking it</span>
+          <span>Checking</span>
         </span>
       </li>
     )
@@ -273,12 +268,12 @@ function CertificateBar({
     return (
       <li className={classes.bar}>
         <span className={classes.barName}>{hostname}</span>
-        <span className={classes.barWhy} title={error?.message}>
+        <span className={classes.barReason} title={error?.message}>
           <StatusGlyph status="idle" size={13} label="Unknown" />
           <span>{error?.message}</span>
         </span>
-        <Link to={address.node(connectionId, nodeId, 'machine')} aria-label={`Mend the link to ${hostname}`}>
-          Mend the link
+        <Link to={address.node(connectionId, nodeId, 'machine')} aria-label={`Fix connection to ${hostname}`}>
+          Fix connection
         </Link>
       </li>
     )
@@ -299,7 +294,7 @@ function CertificateBar({
           <StatusGlyph
             status={secondsLeft <= 0 ? 'bad' : 'warn'}
             size={13}
-            label={secondsLeft <= 0 ? 'Ended' : 'Expiring: it should have been renewed by now'}
+            label={secondsLeft <= 0 ? 'Expired' : 'Expiring: it should have been renewed by now'}
           />
         )}
       </span>

@@ -1,4 +1,3 @@
-// The Cluster page as a whole: all its panels, what it says while a part cannot be read, and that it stays true.
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -16,7 +15,7 @@ const answers: Answers = {
   'actions.preview': () => preview({ title: 'Leave the swarm?', confirm: 'Leave swarm', typedName: 'prod' }),
 }
 
-it('holds everything about the swarm as such, each panel under a heading', async () => {
+it('shows every panel under its heading', async () => {
   drawCluster(<ClusterPage />, { answers })
   expect(await screen.findByRole('region', { name: 'Raft and scheduling' })).toBeVisible()
   expect(screen.getAllByRole('heading', { level: 2 }).map((each) => each.textContent)).toEqual([
@@ -29,12 +28,12 @@ it('holds everything about the swarm as such, each panel under a heading', async
     'Engines',
   ])
   expect(await screen.findByText('kx2m9v7q1t4w')).toBeVisible()
-  expect(await screen.findByRole('list', { name: 'Certificates of the nodes' })).toBeVisible()
+  expect(await screen.findByRole('list', { name: 'Node certificates' })).toBeVisible()
   expect(await screen.findByRole('list', { name: 'Backups' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('says once what could not be read, and the panels that need nothing of it stay', async () => {
+it('shows a load error once and keeps the panels that do not depend on it', async () => {
   const drawn = drawCluster(<ClusterPage />, {
     answers: {
       ...answers,
@@ -44,21 +43,21 @@ it('says once what could not be read, and the panels that need nothing of it sta
   expect(await screen.findByText("The swarm's settings could not be read.")).toBeVisible()
   expect(screen.getAllByRole('alert')).toHaveLength(1)
   expect(screen.getByRole('table', { name: 'Managers' })).toBeVisible()
-  expect(screen.queryByText(/^Reading the (?:settings|CA|join tokens)/)).toBeNull()
+  expect(screen.queryByText(/^Loading (?:settings|the CA|join tokens)/)).toBeNull()
   const before = drawn.inputsOf('swarm.details').length
   await userEvent.click(screen.getByRole('button', { name: 'Retry' }))
   await waitFor(() => expect(drawn.inputsOf('swarm.details').length).toBeGreaterThan(before))
   expect(screen.getByText("The swarm's settings could not be read.")).toBeVisible()
 })
 
-it('warns of managers that would be sent to an old address, and offers to renew it', async () => {
+it('warns about a stale manager address and offers to update it', async () => {
   const old = { nodeId: 'n1', name: 'node1', told: '10.20.0.12:2377', now: '10.20.0.14:2377' }
   const drawn = drawCluster(<ClusterPage />, {
     answers: { ...answers, 'swarm.details': () => details({ oldAddress: old }) },
   })
   expect(await screen.findByText('Docker sends new managers to an old address of node1')).toBeVisible()
-  expect(screen.getByText(/^not yet: it would not find node1/)).toBeVisible()
-  await userEvent.click(screen.getByRole('button', { name: 'Renew its address…' }))
+  expect(screen.getByText(/^do not use yet: a new manager could not reach node1/)).toBeVisible()
+  await userEvent.click(screen.getByRole('button', { name: 'Update address…' }))
   await waitFor(() =>
     expect(drawn.inputsOf('actions.preview')).toContainEqual({
       connectionId: 'c1',
@@ -67,7 +66,7 @@ it('warns of managers that would be sent to an old address, and offers to renew 
   )
 })
 
-it('is read again when an operation on the swarm begins or ends', async () => {
+it('reloads when a swarm operation starts or finishes', async () => {
   const drawn = drawCluster(<ClusterPage />, { answers })
   await screen.findByRole('list', { name: 'Backups' })
   const asked = () => drawn.inputsOf('swarm.details').length + drawn.inputsOf('swarm.backups').length
@@ -80,7 +79,7 @@ it('is read again when an operation on the swarm begins or ends', async () => {
   await waitFor(() => expect(asked()).toBe(first + 4))
 })
 
-it('an operation of another cluster is none of its business', async () => {
+it('ignores operations on other clusters', async () => {
   const drawn = drawCluster(<ClusterPage />, { answers })
   await screen.findByRole('list', { name: 'Backups' })
   drawn.operate(operation({ id: 'o2', connectionId: 'c2', action: { kind: 'swarm.rotateCa' } }))
@@ -90,7 +89,7 @@ it('an operation of another cluster is none of its business', async () => {
 })
 
 describe('leaving', () => {
-  it('asks with the name typed, as a manager leaves', async () => {
+  it('requires the typed cluster name', async () => {
     const drawn = drawCluster(<ClusterPage />, { answers })
     await userEvent.click(screen.getByRole('button', { name: 'Leave swarm…' }))
     await userEvent.type(await screen.findByRole('textbox', { name: 'Type prod to confirm' }), 'prod')
@@ -102,12 +101,12 @@ describe('leaving', () => {
     )
   })
 
-  it('is not offered by a read-only connection, nor is anything else that changes the swarm', async () => {
+  it('is disabled on a read-only connection, like all other changes', async () => {
     drawCluster(<ClusterPage />, { answers, picture: { connection: connection({ readOnly: true }) } })
     await screen.findByRole('list', { name: 'Backups' })
     const changing = [
       'Leave swarm…',
-      'Add machines…',
+      'Add servers…',
       'Rotate the worker token…',
       'Rotate the CA…',
       'Back up now…',

@@ -1,4 +1,4 @@
-// The swarm as such: joining, managers, certificates, backup, autolock, settings, engines, leaving.
+// Swarm-wide settings: joining, managers, certificates, backups, autolock and Docker versions.
 import { Button } from '@mantine/core'
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
@@ -51,7 +51,7 @@ export function ClusterPage() {
             {swarmId !== null && (
               <>
                 <code title={swarmId}>{shortId(swarmId)}</code>
-                <CopyButton text={swarmId} label="Copy the swarm's id" />
+                <CopyButton text={swarmId} label="Copy the swarm ID" />
               </>
             )}
             {createdAt !== null && (
@@ -95,7 +95,7 @@ export function ClusterPage() {
   )
 }
 
-// Warns that nodes are sent to an address that a restored manager no longer has, and offers to settle it.
+// Warns that new managers are sent to a restored manager's old address, and offers to update it.
 
 function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: OldAddress }) {
   const act = useAct()
@@ -107,21 +107,20 @@ function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: 
       actions={
         <DisabledReason reason={blocked}>
           <Button size="xs" onClick={() => act({ kind: 'swarm.renewAddress', node: nodeId })}>
-            Renew its address…
+            Update address…
           </Button>
         </DisabledReason>
       }
     >
-      The swarm’s state still has {told} for it, but it is at {now} now. A manager that joins would not reach
-      it, and the swarm would lose its majority. Until its address is renewed, let machines join only as
-      workers: one worker is needed to renew it.
+      The swarm has {told} on record, but the node is now at {now}. A new manager could not reach it, and the
+      swarm would lose quorum. Add only workers until the address is updated. Updating it requires at least
+      one worker.
     </AttentionNotice>
   )
 }
 
-// Which engines the nodes run, and the API that is spoken with the connected one.
+/** Nodes on a less common Docker version are listed by name, up to this many. */
 
-/** So many odd ones out are named. */
 const mostNamed = 3
 
 export function EnginesPanel() {
@@ -134,7 +133,7 @@ export function EnginesPanel() {
   return (
     <Panel
       title="Engines"
-      action={info !== null && <span className={classes.faint}>API {info.apiVersion} used for all</span>}
+      action={info !== null && <span className={classes.faint}>Using API {info.apiVersion}</span>}
     >
       <FactList
         facts={counts.map((each) => ({
@@ -165,8 +164,6 @@ function Named({
     </span>
   ))
 }
-
-// How many nodes run which engine, the newest first. Pure.
 
 export interface EngineCount {
   readonly version: string

@@ -1,4 +1,3 @@
-// Join tokens stay masked until somebody asks for them, and are gone again with the page.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -18,10 +17,10 @@ const answers: Answers = {
   }),
 }
 const panel = (part = {}) => <JoinPanel connectionId="c1" details={details(part)} />
-const worker = () => within(screen.getByRole('group', { name: 'Worker join line' }))
+const worker = () => within(screen.getByRole('group', { name: 'Worker join command' }))
 
-describe('a join line', () => {
-  it('is masked, and the whole token is not asked for', async () => {
+describe('a join command', () => {
+  it('is masked and does not fetch the full token', async () => {
     const drawn = drawCluster(panel(), { answers })
     expect(worker().getByText(/SWMTKN-1-3p9k/)).toHaveTextContent('x7q2 10.20.0.11:2377')
     expect(drawn.inputsOf('swarm.joinToken')).toEqual([])
@@ -38,7 +37,7 @@ describe('a join line', () => {
     expect(screen.queryByText(line)).toBeNull()
   })
 
-  it('hides a token that was rotated meanwhile', async () => {
+  it('hides a revealed token after a rotation', async () => {
     const drawn = drawCluster(panel(), { answers })
     await userEvent.click(screen.getByRole('button', { name: 'Show the worker token' }))
     expect(await screen.findByText(line)).toBeVisible()
@@ -47,16 +46,16 @@ describe('a join line', () => {
     expect(worker().getByText(/SWMTKN-1-3p9k/)).toHaveTextContent('new1')
   })
 
-  it('is copied whole without being shown', async () => {
+  it('is copied in full without being shown', async () => {
     const user = userEvent.setup()
     drawCluster(panel(), { answers })
-    await user.click(screen.getByRole('button', { name: 'Copy line for workers' }))
+    await user.click(screen.getByRole('button', { name: 'Copy for workers' }))
     await waitFor(async () => expect(await navigator.clipboard.readText()).toBe(line))
     expect(screen.getByRole('button', { name: 'Copied for workers' })).toBeVisible()
     expect(screen.queryByText(line)).toBeNull()
   })
 
-  it('says why where the token cannot be read', async () => {
+  it('shows an error if the token cannot be read', async () => {
     drawCluster(panel(), {
       answers: { 'swarm.joinToken': () => Promise.reject(new AppError('swarm.noQuorum', 'Nobody leads.')) },
     })
@@ -64,7 +63,7 @@ describe('a join line', () => {
     expect(await screen.findByText('Nobody leads.')).toBeVisible()
   })
 
-  it('rotates after a look at what that means', async () => {
+  it('rotates the token after a preview', async () => {
     const drawn = drawCluster(panel(), {
       answers: {
         ...answers,
@@ -92,13 +91,13 @@ describe('a join line', () => {
   })
 })
 
-it('on a read-only connection every control says why it does nothing', async () => {
+it('disables every control with a reason on a read-only connection', async () => {
   const drawn = drawCluster(panel(), { answers, picture: { connection: connection({ readOnly: true }) } })
   for (const name of [
     'Show the worker token',
-    'Copy line for managers',
+    'Copy for managers',
     'Rotate the manager token…',
-    'Add machines…',
+    'Add servers…',
   ]) {
     const button = screen.getByRole('button', { name })
     expect(button).toHaveAttribute('aria-disabled', 'true')
@@ -109,11 +108,11 @@ it('on a read-only connection every control says why it does nothing', async () 
   expect(drawn.inputsOf('setup.create')).toEqual([])
 })
 
-it('more machines are set up for this very swarm', async () => {
+it('starts a setup that adds servers to this swarm', async () => {
   const drawn = drawCluster(panel(), {
     answers: { 'setup.create': () => Promise.reject(new AppError('store.failed', 'The disk is full.')) },
   })
-  await userEvent.click(screen.getByRole('button', { name: 'Add machines…' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Add servers…' }))
   expect(await screen.findByText('The disk is full.')).toBeVisible()
   expect(drawn.inputsOf('setup.create')).toEqual([{ connectionId: 'c1' }])
 })

@@ -1,4 +1,4 @@
-// How machines join: one line a role, masked, to show, copy or rotate; or the guided way.
+// Shows a masked join command for each role, and links to the setup wizard.
 import { ActionIcon, Button } from '@mantine/core'
 import { IconEye, IconEyeOff, IconRotateClockwise2 } from '@tabler/icons-react'
 import { useEffect, useRef, useState } from 'react'
@@ -27,29 +27,29 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
   return (
     <Panel
       title="Join this swarm"
-      count={`Anyone who has a token and reaches port ${port} can join`}
+      count={`Anyone with a token who can reach port ${port} can join`}
       flush
       action={
         <AddMachinesButton connectionId={connectionId} size="xs">
-          Add machines…
+          Add servers…
         </AddMachinesButton>
       }
     >
       {details === null ? (
-        <LoadingRows label="Reading the join tokens" rows={2} />
+        <LoadingRows label="Loading join tokens" rows={2} />
       ) : details.goneAddress ? (
         <p className={classes.blocked}>
-          No machine can join at {details.goneAddress.old}: renew the address of {details.goneAddress.name}{' '}
+          Nodes cannot join at {details.goneAddress.old}. Update the address of {details.goneAddress.name}{' '}
           first.
         </p>
       ) : (
         <>
           <JoinLine
-            // Another token is another line: what was shown of the old one is hidden.
+            // Remount when the token changes, so that a revealed token is hidden again.
             key={`worker ${details.maskedTokens.worker}`}
             connectionId={connectionId}
             role="worker"
-            about="runs tasks, sees no secrets but its own"
+            about="runs tasks and receives only the secrets that they use"
             masked={details.maskedTokens.worker}
             joinAddress={details.joinAddress}
           />
@@ -60,7 +60,7 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
             about={
               details.oldAddress === null
                 ? `can read and change everything${more === '' ? '' : `; ${more}`}`
-                : `not yet: it would not find ${details.oldAddress.name}, and the majority would be lost`
+                : `do not use yet: a new manager could not reach ${details.oldAddress.name}, and quorum would be lost`
             }
             masked={details.maskedTokens.manager}
             joinAddress={details.joinAddress}
@@ -71,9 +71,6 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
   )
 }
 
-// What is said of joining: whether one more manager makes the swarm any safer. Pure.
-
-/** Managers that may be lost while a majority of `managers` stays. */
 export const survivable = (managers: number): number => Math.floor((managers - 1) / 2)
 
 /** `1st`, `2nd`, `3rd`, `4th`, `11th`. */
@@ -92,32 +89,29 @@ export function ordinal(count: number): string {
   return `${count}${ending}`
 }
 
-/** What one manager more would change, as in `a 4th gains no safety, go to 5`; empty where the number is not known. */
+/** Describes how one more manager affects fault tolerance. Empty if the count is unknown. */
 export function oneMoreManager(managers: number): string {
   if (managers < 1) return ''
   const next = managers + 1
-  if (next > 7) return 'more than 7 gain little and slow every change'
+  if (next > 7) return 'more than 7 managers add little and slow down every change'
   if (survivable(next) === survivable(managers))
-    return `a ${ordinal(next)} gains no safety, go to ${next + 1}`
+    return `a ${ordinal(next)} adds no fault tolerance, so aim for ${next + 1}`
   const lost = survivable(next)
-  return `with a ${ordinal(next)}, ${lost} may be lost`
+  return `with a ${ordinal(next)}, ${lost} can fail`
 }
 
-// The line that lets a machine join in one role. The whole token is asked for only to show or to copy it, and forgotten
-// with the page.
+// The full token is fetched only to show or copy it, and is never cached.
 
 interface JoinLineProps {
   readonly connectionId: string
   readonly role: JoinRole
-  /** What such a node may do, one clause. */
   readonly about: string
-  /** As in `SWMTKN-1-3p9k…x7q2`. */
+  /** For example, `SWMTKN-1-3p9k…x7q2`. */
   readonly masked: string
   readonly joinAddress: string
 }
 
 const names: Readonly<Record<JoinRole, string>> = { worker: 'Worker', manager: 'Manager' }
-/** How long the button says that it copied, milliseconds. */
 const saidMs = 1500
 
 function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLineProps) {
@@ -138,7 +132,7 @@ function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLinePr
     return () => clearTimeout(timer)
   }, [copied])
 
-  /** Asks for the whole line and hands it over, unless the page was left meanwhile. */
+  /** Fetches the unmasked command. Skips the callback if the component has unmounted. */
   const withLine = async (take: (line: string) => Promise<void> | void) => {
     const signal = leaving.current?.signal
     try {
@@ -160,10 +154,10 @@ function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLinePr
   const name = names[role]
   const eye = shown === null ? `Show the ${role} token` : `Hide the ${role} token`
   return (
-    <div className={classes.join} role="group" aria-label={`${name} join line`}>
+    <div className={classes.join} role="group" aria-label={`${name} join command`}>
       <div className={classes.joinHead}>
         <b>{name}</b>
-        <span className={classes.joinAbout}>{about}</span>
+        <span className={classes.joinDescription}>{about}</span>
         <DisabledReason reason={blocked}>
           <Button
             variant="subtle"
@@ -182,7 +176,7 @@ function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLinePr
           tabIndex={0}
           className={classes.joinText}
           data-whole={shown !== null || undefined}
-          aria-label={`${name} join line`}
+          aria-label={`${name} join command`}
         >
           {shown ?? <MaskedLine masked={masked} joinAddress={joinAddress} />}
         </pre>
@@ -200,10 +194,10 @@ function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLinePr
             size="xs"
             variant="default"
             className={classes.joinCopy ?? ''}
-            aria-label={`${copied ? 'Copied' : 'Copy line'} for ${role}s`}
+            aria-label={`${copied ? 'Copied' : 'Copy'} for ${role}s`}
             onClick={copy}
           >
-            {copied ? 'Copied' : 'Copy line'}
+            {copied ? 'Copied' : 'Copy'}
           </Button>
         </DisabledReason>
       </div>

@@ -4,7 +4,7 @@ import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { KeyedAction } from './KeyedAction.tsx'
 
-it('keeps naming its own action in the title while a field is invalid', async () => {
+it('keeps the title of its action while a field is invalid', async () => {
   const control = { close: vi.fn(), hold: vi.fn(), setTitle: vi.fn() }
   drawCluster(
     <KeyedAction
@@ -20,7 +20,7 @@ it('keeps naming its own action in the title while a field is invalid', async ()
   await waitFor(() => expect(control.setTitle).toHaveBeenLastCalledWith('Previewed'))
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
-  fireEvent.change(screen.getByLabelText(/Address that/), { target: { value: 'not an address' } })
+  fireEvent.change(screen.getByLabelText(/Advertise address/), { target: { value: 'not an address' } })
   await act(() => vi.advanceTimersByTimeAsync(1000))
   expect(control.setTitle.mock.lastCall).toEqual(control.setTitle.mock.calls[0])
 })

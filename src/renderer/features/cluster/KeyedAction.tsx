@@ -1,4 +1,4 @@
-// Asks before an action that may need an unlock key and another address; the key lives in this form alone.
+// Confirms a recovery action with an optional advertise address and unlock key. The key is never cached.
 import { PasswordInput, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -10,13 +10,13 @@ import { validateAction } from '../actions/validateAction.ts'
 
 export interface KeyedActionProps {
   readonly connectionId: string
-  /** The action without key and address. */
+  /** The action without its key and address. */
   readonly base: Readonly<Record<string, string>>
   readonly control: DialogControl
   readonly confirm: string
-  /** The address where none is typed; empty where it is not known. */
+  /** Shown as the placeholder. Empty if unknown. */
   readonly usualAddress: string
-  /** Why a key may be needed; null: none is. */
+  /** The description of the key field. Null hides the field. */
   readonly keyNote: string | null
   readonly onAccepted?: (operations: readonly Operation[]) => void
   readonly children?: ReactNode
@@ -29,7 +29,7 @@ export function KeyedAction(props: KeyedActionProps) {
     validate: ({ advertiseAddr, key }) =>
       validateAction(
         { ...base, ...(advertiseAddr.trim() !== '' && { advertiseAddr }), ...(key.trim() !== '' && { key }) },
-        { key: key.includes('…') && 'This key is shortened: copy the whole one.' },
+        { key: key.includes('…') && 'This key is masked. Paste the full key.' },
       ),
   })
   return (
@@ -44,8 +44,8 @@ export function KeyedAction(props: KeyedActionProps) {
       isReady={form.isValid}
     >
       <TextInput
-        label="Address that the other nodes will reach it at"
-        description="Empty: the one it had, else the machine's own."
+        label="Advertise address"
+        description="Other nodes connect to this address. Leave empty to use the previous address if possible, or else the node's own."
         placeholder={usualAddress}
         {...form.text('advertiseAddr')}
         {...monoText}

@@ -1,4 +1,3 @@
-// The managers: who leads, who answers, how far each is, and what to do where one is lost.
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { health, node } from '../../../testing/renderer/apiFixtures.ts'
@@ -8,16 +7,16 @@ import { ManagersPanel } from './ManagersPanel.tsx'
 
 const row = (name: string) => within(screen.getByRole('row', { name: new RegExp(`^${name}`) }))
 
-it('each manager stands with its state and address, the leader first, and quorum beside them', async () => {
+it('lists the managers with state and address, leader first, and shows the quorum status', async () => {
   drawCluster(<ManagersPanel />)
   const rows = screen.getAllByRole('row').map((each) => each.textContent)
   expect(rows[1]).toContain('node1Leader10.20.0.11:2377')
   expect(rows).toHaveLength(4)
-  expect(screen.getByText('Quorum holds, 1 may be lost')).toBeVisible()
+  expect(screen.getByText('Quorum holds, 1 can fail')).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('a lost manager is named and leads to what to do about it', () => {
+it('links an unreachable manager to the recovery page', () => {
   const nodes = threeManagers.map((each) =>
     each.id === 'n2'
       ? { ...each, manager: { leader: false, reachability: 'unreachable' as const, address: '' } }
@@ -31,10 +30,10 @@ it('a lost manager is named and leads to what to do about it', () => {
     'href',
     '/c/c1/cluster/recovery',
   )
-  expect(screen.getByText('Quorum is tight, none may be lost')).toBeVisible()
+  expect(screen.getByText('Quorum is tight, none can fail')).toBeVisible()
 })
 
-it('latencies and zones are columns only where there are any', async () => {
+it('shows the latency and zone columns only if they have values', async () => {
   const drawn = drawCluster(<ManagersPanel />, {
     answers: {
       'nodes.watchLinks': () => [
@@ -58,14 +57,14 @@ it('latencies and zones are columns only where there are any', async () => {
     },
   })
   expect(screen.queryByRole('columnheader', { name: 'Zone' })).toBeNull()
-  expect(await screen.findByRole('columnheader', { name: 'Answer' })).toBeVisible()
+  expect(await screen.findByRole('columnheader', { name: 'Latency' })).toBeVisible()
   expect(row('node2').getByText('3 ms')).toBeVisible()
   expect(row('node3').getByRole('img', { name: 'not measured' })).toBeVisible()
   drawn.setPicture({ nodes: threeManagers.map((each) => ({ ...each, labels: { zone: `fra-${each.id}` } })) })
   expect(row('node3').getByText('fra-n3')).toBeVisible()
 })
 
-it('the engines are counted, and the odd one out is named', async () => {
+it('counts nodes by Docker version and names the outliers', async () => {
   drawCluster(<EnginesPanel />, {
     picture: { nodes: [...threeManagers, node({ id: 'n4', hostname: 'node4', engineVersion: '27.0.1' })] },
   })

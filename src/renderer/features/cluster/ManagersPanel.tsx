@@ -1,4 +1,4 @@
-// The managers: quorum drawn, and each of them with its state, address, distance from here and zone.
+// Shows the quorum diagram and each manager's state, address, latency and zone.
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
@@ -47,7 +47,7 @@ export function ManagersPanel() {
         )
       }
     >
-      {rows.length === 0 ? <LoadingRows label="Reading the managers" rows={3} /> : <Managers rows={rows} />}
+      {rows.length === 0 ? <LoadingRows label="Loading managers" rows={3} /> : <Managers rows={rows} />}
     </Panel>
   )
 }
@@ -111,8 +111,8 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
               render: (row) => (row.address === '' ? <Dash label="no address" /> : row.address),
             },
             withLatency && {
-              label: 'Answer',
-              tooltip: 'A round trip from here to its engine',
+              label: 'Latency',
+              tooltip: 'Round-trip time from Swarmdeck to Docker on this node',
               align: 'right',
               className: classes.latency,
               render: (row) =>
@@ -126,8 +126,6 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
   )
 }
 
-// The managers as rows, and quorum in a few words. Pure.
-
 export interface ManagerRow {
   readonly id: string
   readonly name: string
@@ -135,16 +133,16 @@ export interface ManagerRow {
   readonly reachable: boolean
   readonly state: StatusAndWord
   readonly address: string
-  /** How long the link to it takes from here, milliseconds; null where it is not known. */
+  /** Null if not measured. */
   readonly latencyMs: number | null
-  /** From its labels; null where it has none. */
+  /** Read from the node's labels. */
   readonly zone: string | null
 }
 
-/** Labels that say where a machine stands, the first that is there. */
+/** The first of these labels that is set gives the zone. */
 const zoneLabels = ['zone', 'az', 'availability-zone', 'topology.kubernetes.io/zone', 'rack', 'region']
 
-/** @param links by node id, null until they are known @param own the node that the connection itself talks to, with its latency */
+/** @param links node connections by node ID, or null while loading */
 export function managerRows(
   nodes: readonly SwarmNode[],
   links: ReadonlyMap<string, NodeLink> | null,
@@ -176,10 +174,10 @@ export function managerRows(
     .sort((a, b) => Number(b.leader) - Number(a.leader) || byName(a.name, b.name))
 }
 
-/** As in `Quorum holds, 1 may be lost`. */
+/** The quorum status, followed by how many managers can fail or must recover. */
 export function quorumInShort(quorum: ClusterHealth['quorum']): StatusAndWord {
   const { status, word } = quorumWords(quorum)
   const spare = quorum.reachable - quorum.needed
-  if (spare < 0) return { status, word: `${word}, ${-spare} must come back` }
-  return { status, word: `${word}, ${spare === 0 ? 'none' : spare} may be lost` }
+  if (spare < 0) return { status, word: `${word}, ${-spare} must recover` }
+  return { status, word: `${word}, ${spare === 0 ? 'none' : spare} can fail` }
 }

@@ -1,4 +1,3 @@
-// The swarm's settings: read as they are, changed only where they were touched, and never over somebody else's change.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -30,7 +29,7 @@ async function edit(extra: Answers = {}, part = {}) {
   return { drawn, dialog, type, confirm }
 }
 
-it('the settings are said with their units, and what was fixed at init', async () => {
+it('shows the settings with units and marks those fixed at init', async () => {
   draw({}, { settings: settings({ taskHistory: -1 }), defaultAddressPool: ['10.20.0.0/16'], dataPathPort: 0 })
   const facts = screen.getAllByRole('definition').map((each) => each.textContent)
   expect(facts).toEqual([
@@ -46,12 +45,12 @@ it('the settings are said with their units, and what was fixed at init', async (
   expect(await accessibilityFindings()).toEqual([])
 })
 
-describe('changing them', () => {
-  it('waits until something is touched, and sends what the user saw along', async () => {
+describe('editing the settings', () => {
+  it('requires a change and sends the original values with it', async () => {
     const { drawn, type, confirm } = await edit()
     expect(confirm()).toBeDisabled()
     expect(await accessibilityFindings()).toEqual([])
-    await type(/Ended tasks kept/, '2')
+    await type(/Stopped tasks kept/, '2')
     await waitFor(() => expect(confirm()).toBeEnabled())
     await userEvent.click(confirm())
     await waitFor(() =>
@@ -64,9 +63,9 @@ describe('changing them', () => {
     )
   })
 
-  it('refuses at the field what the engine would refuse', async () => {
+  it('shows field errors for values that Docker would reject', async () => {
     const { drawn, dialog, type, confirm } = await edit()
-    await type(/Node certificates last/, '0.01')
+    await type(/Node certificate lifetime/, '0.01')
     expect(await dialog.findByText('At least one hour.')).toBeVisible()
     await type(/Snapshot every/, '0')
     expect(await dialog.findByText('At least 1.')).toBeVisible()
@@ -74,7 +73,7 @@ describe('changing them', () => {
     expect(drawn.inputsOf('actions.preview')).toEqual([])
   })
 
-  it('takes external CAs as a list', async () => {
+  it('edits external CAs as a list', async () => {
     const { drawn, dialog, type, confirm } = await edit()
     await userEvent.click(dialog.getByRole('button', { name: 'Add an external CA' }))
     await type(/Address of CA 1/, 'http://ca.example.com')
@@ -90,7 +89,7 @@ describe('changing them', () => {
     )
   })
 
-  it('goes on after a conflict with what was typed, on top of what it is by now', async () => {
+  it('reapplies the edits to the latest settings after a conflict', async () => {
     let refusals = 1
     const latest = settings({ heartbeatSeconds: 9 })
     const { drawn, dialog, type, confirm } = await edit({
@@ -100,7 +99,7 @@ describe('changing them', () => {
           : operation(),
       'swarm.details': () => details({ settings: latest }),
     })
-    await type(/Ended tasks kept/, '2')
+    await type(/Stopped tasks kept/, '2')
     await waitFor(() => expect(confirm()).toBeEnabled())
     await userEvent.click(confirm())
     expect(await dialog.findByText('The heartbeat is 9 s by now.')).toBeVisible()
@@ -118,7 +117,7 @@ describe('changing them', () => {
   })
 })
 
-it('cannot be changed on a read-only connection, and says why', async () => {
+it('disables editing with a reason on a read-only connection', async () => {
   drawCluster(<RaftPanel connectionId="c1" details={details()} />, {
     picture: { connection: connection({ readOnly: true }) },
   })

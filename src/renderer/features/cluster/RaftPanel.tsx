@@ -1,4 +1,4 @@
-// What can be set for the swarm, and what was fixed when it was made.
+// Shows the swarm's editable settings and those that were fixed at creation.
 import { Button } from '@mantine/core'
 import type { SwarmDetails } from '../../../shared/model/swarm.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -19,7 +19,7 @@ export interface RaftPanelProps {
 export function RaftPanel({ connectionId, details }: RaftPanelProps) {
   const blocked = useBlocked('admin')
   const edit = (from: SwarmDetails) =>
-    openDialog('Change settings of the swarm', (control) => (
+    openDialog('Change swarm settings', (control) => (
       <SettingsDialog connectionId={connectionId} from={from.settings} control={control} />
     ))
   return (
@@ -35,7 +35,7 @@ export function RaftPanel({ connectionId, details }: RaftPanelProps) {
         )
       }
     >
-      {details === null ? <LoadingRows label="Reading the settings" rows={8} /> : <Facts details={details} />}
+      {details === null ? <LoadingRows label="Loading settings" rows={8} /> : <Facts details={details} />}
     </Panel>
   )
 }
@@ -51,7 +51,7 @@ function Facts({ details }: { readonly details: SwarmDetails }) {
         { label: 'Old snapshots kept', value: formatCount(settings.keepOldSnapshots) },
         { label: 'Heartbeat', value: formatPlural(heartbeatTicks, 'tick') },
         { label: 'Election', value: formatPlural(electionTicks, 'tick') },
-        { label: 'Ended tasks kept', value: taskHistoryWords(settings.taskHistory) },
+        { label: 'Stopped tasks kept', value: taskHistoryWords(settings.taskHistory) },
         { label: 'Dispatcher heartbeat', value: `${formatCount(settings.heartbeatSeconds)} s` },
         {
           label: 'Address pool',
@@ -83,5 +83,5 @@ function Facts({ details }: { readonly details: SwarmDetails }) {
   )
 }
 
-/** The engine takes anything under zero as no limit. */
+/** Docker treats any negative value as unlimited. */
 const taskHistoryWords = (kept: number): string => (kept < 0 ? 'all' : `${formatCount(kept)} per slot`)

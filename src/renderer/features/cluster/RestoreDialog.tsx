@@ -1,4 +1,4 @@
-// Puts a backup back: which one, where it goes, what becomes of what is there; then the question with its typed name.
+// Lets the user choose a backup, then previews and confirms the restore.
 import { Button, Radio } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -20,7 +20,7 @@ export interface RestoreDialogProps {
   readonly control: DialogControl
 }
 
-/** Every backup is offered: the machine may be one that never was in that swarm. */
+/** Lists the backups of all swarms, because the target node may never have been a member. */
 export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   const client = useClient()
   const backups = useQuery(backupsQuery(client, null))
@@ -44,7 +44,7 @@ export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   return (
     <div className={classes.form}>
       {backups.error === null ? (
-        <LoadingRows label="Reading the backups" rows={3} />
+        <LoadingRows label="Loading backups" rows={3} />
       ) : (
         <ErrorNotice
           error={errorData(backups.error)}
@@ -65,7 +65,6 @@ export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
 interface ChooseProps {
   readonly backups: readonly Backup[]
   readonly looking: boolean
-  /** Reads the list again. */
   readonly onLook: () => void
   readonly onChoose: (backup: Backup) => void
   readonly onClose: () => void
@@ -77,9 +76,9 @@ function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
   return (
     <div className={classes.form}>
       {backups.length === 0 ? (
-        <p className={classes.words}>No backup is kept here.</p>
+        <p className={classes.description}>No backups found.</p>
       ) : (
-        <Radio.Group label="Which backup" value={backup?.id ?? ''} onChange={setId}>
+        <Radio.Group label="Backup to restore" value={backup?.id ?? ''} onChange={setId}>
           <div className={classes.choices}>
             {backups.map((each) => (
               <Radio
@@ -90,7 +89,7 @@ function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
                     {each.connectionName}, {each.node}, <RelativeTime at={each.at} suffix="ago" />
                   </>
                 }
-                description={`${formatExact(each.at)} · ${formatBytes(each.bytes)}${engineInWords(each)}${each.autolock ? ' · needs the unlock key of that time' : ''}`}
+                description={`${formatExact(each.at)} · ${formatBytes(each.bytes)}${engineInWords(each)}${each.autolock ? ' · requires its original unlock key' : ''}`}
               />
             ))}
           </div>
@@ -98,8 +97,8 @@ function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
       )}
       <SavedElsewhere looking={looking} onLook={onLook} />
       <div className={classes.foot}>
-        <span className={classes.note}>Nothing happens yet.</span>
-        {/* It takes the place of the focused button that was there while the backups were read. */}
+        <span className={classes.note}>You can review the changes in the next step.</span>
+        {/* Takes over focus from the Cancel button that was shown while loading. */}
         <Button variant="default" size="md" onClick={onClose} autoFocus>
           Cancel
         </Button>
@@ -115,20 +114,20 @@ function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
   )
 }
 
-/** The way back for a file that was saved from the list of backups, perhaps by a machine that is lost. */
+/** Explains how to import a backup file, for example if the computer that made it is lost. */
 function SavedElsewhere({ looking, onLook }: Pick<ChooseProps, 'looking' | 'onLook'>) {
   const { data } = useQuery(appInfoQuery(useClient()))
   return (
     <div className={classes.note}>
-      A backup that was saved as a file: put its .tar.gz into{' '}
+      To restore from a file, copy the .tar.gz into{' '}
       {data === undefined ? (
-        'the folder backups of the data folder'
+        'the backups folder inside the data folder'
       ) : (
         <code>{backupFolder(data.dataDir)}</code>
       )}{' '}
-      on the machine that Swarmdeck runs on.{' '}
+      on the computer that runs Swarmdeck.{' '}
       <Button variant="subtle" size="xs" loading={looking} onClick={onLook}>
-        Look again
+        Refresh
       </Button>
     </div>
   )
@@ -149,7 +148,9 @@ function Ask({ connectionId, backup, control, onBack }: AskProps) {
       confirm="Restore backup"
       usualAddress={backup.nodeAddress}
       keyNote={
-        backup.autolock ? 'Autolock was on: the key of that time. Empty: the one that is kept here.' : null
+        backup.autolock
+          ? 'Autolock was on. Enter the key from when the backup was made, or leave empty to use the saved key.'
+          : null
       }
     >
       <div>

@@ -1,4 +1,4 @@
-// Changes the swarm's settings: only what was touched is sent, together with what the user saw.
+// Edits the swarm settings. The original values are sent too, so that only the changes are applied.
 import { ActionIcon, Textarea, TextInput, NumberInput, Select } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -37,7 +37,7 @@ export function SettingsDialog({ connectionId, from: opened, control }: Settings
   })
   const { data: wanted, errors } = form
 
-  /** What was typed stays, on top of what the settings are by now. */
+  /** Reapplies the user's edits to the latest settings. */
   const lookAgain = async () => {
     const { settings: latest } = await client.swarm.details({ connectionId })
     if (wanted !== undefined) form.set(settingsFormOf(rebaseSettings(wanted, from, latest)))
@@ -69,22 +69,27 @@ export function SettingsDialog({ connectionId, from: opened, control }: Settings
       isReady={changedSettings(wanted ?? from, from).length > 0}
       onLookAgain={() => void lookAgain().catch(tellFailure)}
     >
-      <div className={classes.two}>
+      <div className={classes.twoColumns}>
         {number('snapshotInterval', 'Snapshot every', ' entries', 'Log entries between two Raft snapshots.')}
-        {number('keepOldSnapshots', 'Old snapshots kept', '', 'Besides the newest one.')}
-        {number('heartbeatSeconds', 'Dispatcher heartbeat', ' s', 'How often the nodes report.')}
-        {number('taskHistory', 'Ended tasks kept', ' a slot', 'For their logs and reasons; -1 keeps all.')}
+        {number('keepOldSnapshots', 'Old snapshots kept', '', 'In addition to the latest one.')}
+        {number('heartbeatSeconds', 'Dispatcher heartbeat', ' s', 'How often nodes report to the managers.')}
+        {number(
+          'taskHistory',
+          'Stopped tasks kept',
+          ' per slot',
+          'Preserves their logs and errors. Use -1 to keep all.',
+        )}
       </div>
-      <div className={classes.life}>
+      <div className={classes.lifetime}>
         <NumberInput
-          label="Node certificates last"
-          description="At least one hour. Each node renews its own from half of it on."
+          label="Node certificate lifetime"
+          description="At least one hour. Nodes renew automatically after half of this time."
           {...form.field('certificateLife')}
           error={errors['certificateSeconds']}
           thousandSeparator=","
           clampBehavior="none"
         />
-        <Select aria-label="Unit of the certificates' life" data={lifeUnits} {...form.select('lifeUnit')} />
+        <Select aria-label="Certificate lifetime unit" data={lifeUnits} {...form.select('lifeUnit')} />
       </div>
       <ExternalCas
         cas={form.values.externalCas}
@@ -95,7 +100,7 @@ export function SettingsDialog({ connectionId, from: opened, control }: Settings
   )
 }
 
-// The external CAs that sign node certificates instead of the swarm's own key, as a list to edit.
+// External CAs sign node certificates instead of the swarm's built-in CA.
 
 interface ExternalCasProps {
   readonly cas: readonly CaForm[]
@@ -112,7 +117,7 @@ function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
     <fieldset className={classes.group}>
       <legend>External CAs</legend>
       {cas.length === 0 && (
-        <p className={classes.note}>None: the managers sign the certificates with the swarm's own key.</p>
+        <p className={classes.note}>None. The managers sign certificates with the swarm's built-in CA.</p>
       )}
       {cas.map((ca, index) => (
         <div key={ca.key} className={classes.ca}>
@@ -133,7 +138,7 @@ function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
           </ActionIcon>
           <Textarea
             label={`Certificate of CA ${index + 1}`}
-            description="PEM of the root that it signs for; empty for the swarm's own."
+            description="The root certificate that this CA signs for, in PEM format. Leave empty to use the swarm's root."
             placeholder="-----BEGIN CERTIFICATE-----"
             value={ca.caCert}
             onChange={(event) => replace(index, { caCert: event.currentTarget.value })}

@@ -1,4 +1,4 @@
-// The key that unlocks managers, asked for only to be shown, and forgotten with the dialog. Whether Swarmdeck keeps it.
+// Shows the unlock key and offers to save it in Swarmdeck. The key is discarded when the dialog closes.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
@@ -17,9 +17,9 @@ import classes from './Cluster.module.css'
 export interface UnlockKeyProps {
   readonly connectionId: string
   readonly onClose: () => void
-  /** Nobody has stored it yet: closing waits for the user's word. */
+  /** If true, the user must confirm that the key is stored before closing. */
   readonly isNew?: boolean
-  /** The set-up that made the swarm: it still holds the first key where no manager tells it. */
+  /** The setup that created the swarm. Its copy of the key is used if no manager can provide one. */
   readonly setupId?: string
 }
 
@@ -43,20 +43,20 @@ function ReadKey({ connectionId, onClose, retry, isNew = false, setupId }: ReadK
       </div>
     )
   }
-  if (key === null) return <LoadingRows label="Reading the unlock key" rows={2} />
+  if (key === null) return <LoadingRows label="Loading the unlock key" rows={2} />
   if (key === '') {
     return (
       <div className={classes.form}>
-        <p className={classes.words}>Autolock is off, so there is no key.</p>
+        <p className={classes.description}>Autolock is off, so there is no key.</p>
         <CloseFoot onClose={onClose} closable />
       </div>
     )
   }
   return (
     <div className={classes.form}>
-      <p className={classes.words}>
-        After a restart a manager stays locked until it is given this key. Without it, what that manager holds
-        is lost; store it where you find it when the whole cluster is down.
+      <p className={classes.description}>
+        After a restart, a manager stays locked until you enter this key. Without it, that manager’s data
+        cannot be recovered. Store it somewhere you can reach even if the whole cluster is down.
       </p>
       <div className={classes.key}>
         <code>{key}</code>
@@ -64,8 +64,8 @@ function ReadKey({ connectionId, onClose, retry, isNew = false, setupId }: ReadK
       </div>
       {isFirst ? (
         <p className={classes.note}>
-          No manager tells its key now: this is the one that the swarm was made with. It opens the managers
-          unless the key was changed since.
+          No manager can provide the current key, so this is the key from when the swarm was created. It works
+          unless the key has been rotated since.
         </p>
       ) : (
         <KeepKey connectionId={connectionId} />
@@ -86,7 +86,7 @@ function ReadKey({ connectionId, onClose, retry, isNew = false, setupId }: ReadK
 function CloseFoot({ onClose, closable }: { readonly onClose: () => void; readonly closable: boolean }) {
   return (
     <div className={classes.foot}>
-      <span className={classes.note}>{closable ? '' : 'It is not shown again by itself.'}</span>
+      <span className={classes.note}>{closable ? '' : 'The key will not be shown again automatically.'}</span>
       <Button size="md" variant="default" disabled={!closable} onClick={onClose}>
         Close
       </Button>
@@ -94,7 +94,7 @@ function CloseFoot({ onClose, closable }: { readonly onClose: () => void; readon
   )
 }
 
-/** Keeps the key in the secret store, and says where that is and whether it outlives the program. */
+/** The description explains where the key is stored and whether it survives a restart. */
 function KeepKey({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
   const queryClient = useQueryClient()
@@ -114,7 +114,7 @@ function KeepKey({ connectionId }: { readonly connectionId: string }) {
   }
   return (
     <Checkbox
-      label="Keep it in Swarmdeck"
+      label="Save the key in Swarmdeck"
       classNames={{ body: classes.checkTop ?? '' }}
       description={secretsKept(app.data?.secrets ?? null)}
       checked={kept}
@@ -127,10 +127,10 @@ function KeepKey({ connectionId }: { readonly connectionId: string }) {
 interface KeyOrError {
   readonly key: string | null
   readonly error: AppErrorData | null
-  /** As its set-up holds it, not as a manager says it now. */
+  /** True if the key came from the setup instead of a manager. */
   readonly isFirst?: boolean
 }
-/** Held by this component alone: no cache ever sees it. */
+/** Uses component state, so that the key never enters the query cache. */
 function useUnlockKey(connectionId: string, setupId: string | undefined): KeyOrError {
   const client = useClient()
   const [held, setHeld] = useState<KeyOrError>({ key: null, error: null })
@@ -158,7 +158,7 @@ async function readKey(
   }
 }
 
-/** Empty where there is none: why no manager tells the key says more then. */
+/** Returns an empty string on failure, because the manager's error is the more useful one to show. */
 async function firstKey(client: Client, setupId: string, signal: AbortSignal): Promise<string> {
   try {
     return (await client.setup.unlockKey({ id: setupId }, { signal })).key

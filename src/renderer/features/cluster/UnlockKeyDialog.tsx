@@ -1,4 +1,4 @@
-// Switches autolock on, or rotates the key: asks, waits until it is done, then shows the new key, which nobody has yet.
+// Confirms turning on autolock or rotating the key, waits for the operation, then shows the new key.
 import { Button } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import { AppError } from '../../../shared/errors.ts'
@@ -39,21 +39,21 @@ export function UnlockKeyDialog({ connectionId, action, control }: UnlockKeyDial
 
 interface NewKeyProps {
   readonly connectionId: string
-  /** As it was when it was accepted. */
+  /** The operation's initial state. */
   readonly operation: Operation
   readonly control: DialogControl
 }
 
-/** The key once the operation is done; why there is none where it failed. */
+/** Shows the key when the operation finishes, or the error if it fails. */
 export function NewKey({ connectionId, operation: accepted, control }: NewKeyProps) {
   const operation = useOperations().find((each) => each.id === accepted.id) ?? accepted
   const { state, error, detail, title } = operation
   const failed = state === 'failed' || state === 'stopped'
   useEffect(() => {
-    // From here on a key may be lost by closing.
+    // Keep the dialog open, so that the user cannot miss the new key.
     control.hold(!failed)
     control.setTitle(failed ? title : 'Store the new unlock key')
-    // The control is another object with each draw and always does the same.
+    // `control` is a new object on every render, but its behavior never changes.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [failed, title])
   if (failed) {
@@ -61,7 +61,7 @@ export function NewKey({ connectionId, operation: accepted, control }: NewKeyPro
       <div className={classes.form}>
         <ErrorNotice error={error ?? new AppError('engine.failed', detail).toData()} />
         <div className={classes.foot}>
-          <span className={classes.note}>Look at the operation in the tray for how far it came.</span>
+          <span className={classes.note}>See the operation in the tray for details.</span>
           <Button size="md" variant="default" onClick={control.close}>
             Close
           </Button>

@@ -1,4 +1,4 @@
-// What the backups say together with the managers: how old the last one is, and which manager to copy next. Pure.
+// Helpers for the backup panel: the backup's age and the best manager to back up.
 import { byName } from '../../../shared/text/byName.ts'
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -8,10 +8,10 @@ import type { StatusAndWord } from '../../ui/status.ts'
 import { formatAge } from '../../ui/format.ts'
 
 const day = 86_400_000
-/** From here on a copy is old: what changed since would be lost. Milliseconds. */
+/** Older backups are shown with a warning. */
 const oldAfter = 7 * day
 
-/** The head of the panel: `none yet`, `2 h old`, `9 d old`. */
+/** For example, `None yet`, `2 h old` or `9 d old`. */
 export function backupAge(last: Backup | null, now: number): StatusAndWord {
   if (last === null) return { status: 'warn', word: 'None yet' }
   const age = formatAge(last.at, now)
@@ -22,17 +22,17 @@ export function backupAge(last: Backup | null, now: number): StatusAndWord {
 export interface BackupChoice {
   readonly id: string
   readonly name: string
-  /** What the action calls it: its name, which reads better in a command, where no other node has the same. */
+  /** Identifies the node in the action. The hostname if it is unique, since it is more readable, or else the ID. */
   readonly reference: string
   readonly reachable: boolean
-  /** As in `leads` or `this connection talks to it`; empty where there is nothing to say. */
+  /** Drawbacks of choosing this manager. May be empty. */
   readonly note: string
 }
 
 /**
- * The managers, best to copy first: one that answers, lets Swarmdeck become root, does not lead (its engine stops for some
- * seconds) and is not the one that this connection goes through.
- * @param links by node id; what is not tested yet is taken for good
+ * Sorts managers by suitability. Docker stops for a few seconds, so the best one is reachable, allows root
+ * access, and is neither the leader nor the connected node.
+ * @param links node connections by node ID. Untested ones are assumed to work.
  */
 export function backupChoices(
   nodes: readonly SwarmNode[],
@@ -45,10 +45,10 @@ export function backupChoices(
       const reachable = node.manager.reachability === 'reachable'
       const obstacle = obstacleOf(links?.get(node.id)?.state)
       const notes = [
-        ...(reachable ? [] : ['does not answer']),
+        ...(reachable ? [] : ['not responding']),
         ...(obstacle === null ? [] : [obstacle]),
-        ...(node.manager.leader ? ['leads, so another one takes over'] : []),
-        ...(node.id === ownNodeId ? ['this connection goes through it and is away meanwhile'] : []),
+        ...(node.manager.leader ? ['current leader, so another manager takes over'] : []),
+        ...(node.id === ownNodeId ? ['Swarmdeck connects through this node and briefly disconnects'] : []),
       ]
       const rank =
         (reachable ? 0 : 8) +
@@ -63,13 +63,11 @@ export function backupChoices(
     .map(({ id, name, reference, reachable, note }) => ({ id, name, reference, reachable, note }))
 }
 
-/** What keeps a copy from being made there. */
 function obstacleOf(link: NodeLink['state'] | undefined): string | null {
-  if (link?.state === 'failed') return 'Swarmdeck cannot log in there'
-  return link?.state === 'ready' && link.root === 'none' ? 'the login there cannot become root' : null
+  if (link?.state === 'failed') return 'Swarmdeck cannot log in'
+  return link?.state === 'ready' && link.root === 'none' ? 'no root access' : null
 }
 
-/** Managers that stay while one is copied, of those needed: `Quorum stays, 2 of 3.` */
 export function quorumMeanwhile(
   managers: number,
   reachable: number,
@@ -77,27 +75,27 @@ export function quorumMeanwhile(
   const needed = majority(managers)
   const left = reachable - 1
   return left >= needed
-    ? { holds: true, words: `Quorum stays, ${left} of ${managers}.` }
+    ? { holds: true, words: `Quorum is maintained with ${left} of ${managers} managers.` }
     : {
         holds: false,
         words:
           managers === 1
-            ? 'It is the only manager: nothing can be changed meanwhile.'
-            : `Quorum is lost meanwhile: ${left} of ${managers} answer, ${needed} are needed.`,
+            ? 'It is the only manager, so the swarm cannot be changed during the backup.'
+            : `Quorum is lost during the backup: ${left} of ${managers} managers remain, and ${needed} are needed.`,
       }
 }
 
-/** As in `prod-eu-node3-2026-11-20-1404.tar.gz`: safe as a file's name everywhere. */
+/** For example, `prod-eu-node3-2026-11-20-1404.tar.gz`. Valid on every OS. */
 export function backupFileName({ connectionName, node, at }: Backup): string {
   const stamp = at.slice(0, 16).replace('T', '-').replace(':', '')
   const name = `${connectionName}-${node}-${stamp}`.replaceAll(/[^\p{L}\p{N}._-]+/gu, '-')
   return `${name}.tar.gz`
 }
 
-/** ` · Engine 28.5.2`; nothing for one that came as a file, which does not say. */
+/** For example, ` · Engine 28.5.2`. Empty for an imported backup, whose version is unknown. */
 export const engineInWords = ({ engineVersion }: Pick<Backup, 'engineVersion'>): string =>
   engineVersion === '' ? '' : ` · Engine ${engineVersion}`
 
-/** Where the archives lie, in the manner of the machine that Swarmdeck runs on. */
+/** Uses the path separator of the computer that runs Swarmdeck. */
 export const backupFolder = (dataDir: string): string =>
   `${dataDir}${dataDir.includes('\\') ? '\\' : '/'}backups`

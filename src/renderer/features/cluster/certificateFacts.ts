@@ -1,4 +1,4 @@
-// How long the certificates of the nodes last: the bars, the next to expire, and when to worry. Pure.
+// Computes the remaining lifetime of node certificates and whether their renewal is overdue.
 import { byName } from '../../../shared/text/byName.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
@@ -6,10 +6,10 @@ import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 export interface CertificateRow {
   readonly nodeId: string
   readonly hostname: string
-  /** Seconds left; negative once it has ended, null where it is not known. */
+  /** Negative if expired, and null if unknown. */
   readonly secondsLeft: number | null
   readonly until: string | null
-  /** What is left of its life, 0 to 1. */
+  /** The fraction of the lifetime that remains, from 0 to 1. */
   readonly share: number
   readonly isLate: boolean
   readonly currentRoot: boolean
@@ -17,13 +17,13 @@ export interface CertificateRow {
 }
 
 const day = 86_400
-/** A node renews its certificate by itself between half and four fifths of its life. */
+/** Nodes renew their certificates automatically at 50% to 80% of the lifetime. */
 const lateSeconds = 14 * day
 const lateShare = 0.2
 
 /**
- * By name. Late is what has less than 14 days, and less than a fifth of its life, left: with short lives, less than 14
- * days is as it should be.
+ * Sorted by hostname. A renewal is late if less than 14 days and less than 20% of the lifetime remain. The second
+ * condition avoids false warnings for short-lived certificates.
  */
 export function certificateRows(
   certificates: readonly NodeCertificate[],
@@ -59,30 +59,30 @@ export function certificateRows(
 
 const clamp = (value: number): number => Math.min(1, Math.max(0, value))
 
-/** The one that ends first among those that are known. */
+/** Ignores certificates with an unknown expiry date. */
 export function nextToExpire(rows: readonly CertificateRow[]): CertificateRow | null {
   const known = rows.filter((each) => each.secondsLeft !== null)
   return known.sort((a, b) => (a.secondsLeft ?? 0) - (b.secondsLeft ?? 0))[0] ?? null
 }
 
-/** What is left in one unit: `71 d`, `5 h`, `12 min`, `ended`. */
+/** For example, `71 d`, `5 h`, `12 min` or `expired`. */
 export function leftWords(seconds: number): string {
-  if (seconds <= 0) return 'ended'
+  if (seconds <= 0) return 'expired'
   if (seconds >= 2 * day) return `${Math.floor(seconds / day)} d`
   if (seconds >= 2 * 3600) return `${Math.floor(seconds / 3600)} h`
   return `${Math.max(1, Math.floor(seconds / 60))} min`
 }
 
-/** The rows to draw where there are too many: those that are late or soon over first. */
+/** If there are more rows than the limit, keeps those that expire first. */
 export function soonestFirst(rows: readonly CertificateRow[], most: number): readonly CertificateRow[] {
   if (rows.length <= most) return rows
   return [...rows].sort((a, b) => (a.secondsLeft ?? Infinity) - (b.secondsLeft ?? Infinity)).slice(0, most)
 }
 
-/** Codes that say that nothing leads there: they differ only in the node they name. */
+/** These errors count as the same reason, because their messages differ only in the node name. */
 const noWay: ReadonlySet<string> = new Set(['nodeLink.none', 'host.noShell'])
 
-/** The reason that all of them share, as that of the first; null where one is known or reasons differ. */
+/** Returns the first error if all rows failed for the same reason, and otherwise null. */
 export function commonReason(rows: readonly CertificateRow[]): AppErrorData | null {
   const first = rows[0]?.error ?? null
   if (first === null) return null

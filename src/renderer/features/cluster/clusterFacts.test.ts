@@ -1,4 +1,3 @@
-// What the Cluster page says, computed from what is known: pure.
 import { describe, expect, it } from 'vitest'
 import { node } from '../../../testing/renderer/apiFixtures.ts'
 import { backupAge, backupChoices, backupFileName, quorumMeanwhile } from './backupFacts.ts'
@@ -15,17 +14,17 @@ const at = (days: number): string => new Date(now + days * day).toISOString()
 
 describe('one more manager', () => {
   it.each([
-    [1, 'a 2nd gains no safety, go to 3'],
-    [2, 'with a 3rd, 1 may be lost'],
-    [3, 'a 4th gains no safety, go to 5'],
-    [4, 'with a 5th, 2 may be lost'],
-    [7, 'more than 7 gain little and slow every change'],
+    [1, 'a 2nd adds no fault tolerance, so aim for 3'],
+    [2, 'with a 3rd, 1 can fail'],
+    [3, 'a 4th adds no fault tolerance, so aim for 5'],
+    [4, 'with a 5th, 2 can fail'],
+    [7, 'more than 7 managers add little and slow down every change'],
     [0, ''],
-  ])('besides %i: %s', (managers, words) => {
+  ])('with %i managers: %s', (managers, words) => {
     expect(oneMoreManager(managers)).toBe(words)
   })
 
-  it('counts as people do', () => {
+  it('formats ordinals', () => {
     expect([1, 2, 3, 4, 11, 12, 13, 21, 22, 103, 111].map(ordinal)).toEqual(
       '1st 2nd 3rd 4th 11th 12th 13th 21st 22nd 103rd 111th'.split(' '),
     )
@@ -48,7 +47,7 @@ describe('the managers', () => {
     manager('3', true),
   ]
 
-  it('come with the leader first, then by number, without the workers', () => {
+  it('are sorted with the leader first, then in natural order, and exclude workers', () => {
     expect(
       managerRows(nodes, null, { nodeId: null, latencyMs: null }).map((row) => [row.name, row.state.word]),
     ).toEqual([
@@ -58,7 +57,7 @@ describe('the managers', () => {
     ])
   })
 
-  it('tell a latency only where one was measured, the own one from the connection', () => {
+  it('show only measured latencies, using the cluster connection for the connected node', () => {
     const link = (nodeId: string, latencyMs: number) => ({
       nodeId,
       hostname: '',
@@ -80,11 +79,11 @@ describe('the managers', () => {
   })
 
   it.each([
-    [{ managers: 3, reachable: 3, needed: 2 }, 'Quorum holds, 1 may be lost', 'ok'],
-    [{ managers: 3, reachable: 2, needed: 2 }, 'Quorum is tight, none may be lost', 'warn'],
-    [{ managers: 1, reachable: 1, needed: 1 }, 'One manager, none may be lost', 'ok'],
-    [{ managers: 3, reachable: 1, needed: 2 }, 'Quorum lost, 1 must come back', 'bad'],
-  ])('of %o: %s', (quorum, word, status) => {
+    [{ managers: 3, reachable: 3, needed: 2 }, 'Quorum holds, 1 can fail', 'ok'],
+    [{ managers: 3, reachable: 2, needed: 2 }, 'Quorum is tight, none can fail', 'warn'],
+    [{ managers: 1, reachable: 1, needed: 1 }, 'One manager, none can fail', 'ok'],
+    [{ managers: 3, reachable: 1, needed: 2 }, 'Quorum lost, 1 must recover', 'bad'],
+  ])('summarize quorum %o as %s', (quorum, word, status) => {
     expect(quorumInShort(quorum)).toEqual({ word, status })
   })
 })
@@ -93,24 +92,24 @@ describe('certificates', () => {
   const of = (hostname: string, from: number, until: number) =>
     certificate({ nodeId: hostname, hostname, from: at(from), until: at(until) })
 
-  it('are late under 14 days of a life of 90', () => {
+  it('are late with less than 14 of 90 days left', () => {
     const rows = certificateRows([of('a', -77, 13), of('b', -75, 15)], now)
     expect(rows.map((row) => row.isLate)).toEqual([true, false])
   })
 
-  it('are not late under 14 days where that is how they live', () => {
+  it('are not late just because their lifetime is short', () => {
     const [row] = certificateRows([of('a', -1, 6)], now)
     expect(row?.isLate).toBe(false)
     expect(row?.share).toBeCloseTo(6 / 7)
   })
 
-  it('are late once they ended, and say so', () => {
+  it('are late and labeled as expired after their expiry date', () => {
     const [row] = certificateRows([of('a', -91, -1)], now)
     expect(row).toMatchObject({ isLate: true, share: 0 })
-    expect(leftWords(row?.secondsLeft ?? 1)).toBe('ended')
+    expect(leftWords(row?.secondsLeft ?? 1)).toBe('expired')
   })
 
-  it('tell which ends first among those that are known', () => {
+  it('are ordered by expiry, ignoring unknown dates', () => {
     const unknown = certificate({ nodeId: 'z', hostname: 'z', from: null, until: null })
     const rows = certificateRows([unknown, of('node10', -10, 80), of('node2', -10, 30)], now)
     expect(rows.map((row) => row.hostname)).toEqual(['node2', 'node10', 'z'])
@@ -119,7 +118,7 @@ describe('certificates', () => {
     expect(soonestFirst(rows, 2).map((row) => row.hostname)).toEqual(['node2', 'node10'])
   })
 
-  it('share a reason only where all have the same and none is known', () => {
+  it('share a reason only if all failed with the same error', () => {
     const error = { code: 'nodeLink.none' as const, message: 'No way.', hint: 'Give one.', retryable: false }
     const unknown = (hostname: string) =>
       certificate({ nodeId: hostname, hostname, from: null, until: null, error })
@@ -131,14 +130,14 @@ describe('certificates', () => {
     [71.9 * 86_400, '71 d'],
     [30 * 3600, '30 h'],
     [90, '1 min'],
-    [0, 'ended'],
-  ])('with %d s left say %s', (seconds, words) => {
+    [0, 'expired'],
+  ])('format %d s left as %s', (seconds, words) => {
     expect(leftWords(seconds)).toBe(words)
   })
 })
 
 describe('engines', () => {
-  it('are counted, the newest first, by number and not by letter', () => {
+  it('are counted and sorted numerically, newest first', () => {
     const of = (id: string, engineVersion: string) => node({ id, hostname: id, engineVersion })
     expect(
       engineCounts([of('a', '9.0.1'), of('b', '28.5.2'), of('c', '28.5.2')]).map((each) => [
@@ -153,13 +152,13 @@ describe('engines', () => {
 })
 
 describe('backups', () => {
-  it('are old after a week, and missing is worth a warning', () => {
+  it('show a warning if missing or older than a week', () => {
     expect(backupAge(null, now)).toEqual({ status: 'warn', word: 'None yet' })
     expect(backupAge(backup({ at: at(-6) }), now)).toEqual({ status: 'ok', word: '6 d old' })
     expect(backupAge(backup({ at: at(-9) }), now)).toEqual({ status: 'warn', word: '9 d old' })
   })
 
-  it('are best made of a manager that answers, does not lead and is not the way in', () => {
+  it('prefer a reachable manager that is neither the leader nor the connected node', () => {
     const of = (id: string, leader: boolean, reachable = true) =>
       node({
         id,
@@ -172,11 +171,11 @@ describe('backups', () => {
       null,
     )
     expect(choices.map((each) => each.id)).toEqual(['c', 'b', 'a', 'd'])
-    expect(choices[1]?.note).toBe('this connection goes through it and is away meanwhile')
-    expect(choices[3]).toMatchObject({ reachable: false, note: 'does not answer', reference: 'd' })
+    expect(choices[1]?.note).toBe('Swarmdeck connects through this node and briefly disconnects')
+    expect(choices[3]).toMatchObject({ reachable: false, note: 'not responding', reference: 'd' })
   })
 
-  it('come last where Swarmdeck cannot become root, or not log in', () => {
+  it('rank managers without root access last', () => {
     const of = (id: string) =>
       node({ id, hostname: id, manager: { leader: id === 'c', reachability: 'reachable', address: '' } })
     const links = new Map([
@@ -185,25 +184,25 @@ describe('backups', () => {
     ])
     const choices = backupChoices([of('a'), of('b'), of('c')], 'b', links)
     expect(choices.map(({ id }) => id)).toEqual(['b', 'c', 'a'])
-    expect(choices[2]?.note).toBe('the login there cannot become root')
+    expect(choices[2]?.note).toBe('no root access')
   })
 
-  it('call a manager by its id where another node has its name', () => {
+  it('refer to a manager by ID if its hostname is not unique', () => {
     const of = (id: string) =>
       node({ id, hostname: 'same', manager: { leader: false, reachability: 'reachable', address: '' } })
     expect(backupChoices([of('a'), of('b')], null, null).map((each) => each.reference)).toEqual(['a', 'b'])
   })
 
   it.each([
-    [3, 3, true, 'Quorum stays, 2 of 3.'],
-    [3, 2, false, 'Quorum is lost meanwhile: 1 of 3 answer, 2 are needed.'],
-    [1, 1, false, 'It is the only manager: nothing can be changed meanwhile.'],
-    [5, 4, true, 'Quorum stays, 3 of 5.'],
-  ])('of %i managers, %i of them up', (managers, reachable, holds, words) => {
+    [3, 3, true, 'Quorum is maintained with 2 of 3 managers.'],
+    [3, 2, false, 'Quorum is lost during the backup: 1 of 3 managers remain, and 2 are needed.'],
+    [1, 1, false, 'It is the only manager, so the swarm cannot be changed during the backup.'],
+    [5, 4, true, 'Quorum is maintained with 3 of 5 managers.'],
+  ])('describe quorum with %i managers, %i of them up', (managers, reachable, holds, words) => {
     expect(quorumMeanwhile(managers, reachable)).toEqual({ holds, words })
   })
 
-  it('become files whose name any system takes', () => {
+  it('get file names that are valid on every OS', () => {
     expect(
       backupFileName(
         backup({ connectionName: 'prod / eu: 1', node: 'node3', at: '2026-06-01T14:04:11.000Z' }),

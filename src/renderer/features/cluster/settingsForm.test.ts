@@ -1,4 +1,3 @@
-// The form of the swarm's settings: units, what is refused at which field, and what was touched.
 import { describe, expect, it } from 'vitest'
 import { settings } from '../../../testing/renderer/clusterFixtures.ts'
 import {
@@ -12,13 +11,13 @@ import {
 
 const from = settings()
 
-describe('what is typed', () => {
-  it('reads as the settings it came from, untouched', () => {
+describe('the settings form', () => {
+  it('round-trips unchanged settings', () => {
     const read = readSettings(settingsFormOf(from), from)
     expect(read.data && changedSettings(read.data, from)).toEqual([])
   })
 
-  it('counts the life of certificates in the largest unit that holds it whole', () => {
+  it('shows the certificate lifetime in the largest whole unit', () => {
     expect([90 * 86_400, 36 * 3600, 5400].map(lifeUnitOf)).toEqual(['days', 'hours', 'minutes'])
     const form = { ...settingsFormOf(from), certificateLife: '36', lifeUnit: 'hours' as const }
     expect(readSettings(form, from)).toEqual({ data: settings({ certificateSeconds: 129_600 }) })
@@ -31,7 +30,7 @@ describe('what is typed', () => {
     ['snapshotInterval', '1.5', 'snapshotInterval', 'A whole number.'],
     ['taskHistory', '-2', 'taskHistory', 'At least 0, or -1 for all.'],
     ['heartbeatSeconds', 'x', 'heartbeatSeconds', 'Enter a number.'],
-  ])('refuses %s %j at its field', (field, typed, path, reason) => {
+  ])('rejects %s %j with a field error', (field, typed, path, reason) => {
     const form = {
       ...settingsFormOf(from),
       lifeUnit: 'minutes' as const,
@@ -41,7 +40,7 @@ describe('what is typed', () => {
     expect(readSettings(form, from)).toEqual({ errors: { [path]: reason } })
   })
 
-  it('refuses an external CA without https at its own line', () => {
+  it('reports an external CA without https on its own row', () => {
     const form = {
       ...settingsFormOf(from),
       externalCas: [
@@ -59,7 +58,7 @@ describe('what is typed', () => {
     })
   })
 
-  it('leaves an external CA as it was where only the white space at its ends differs', () => {
+  it('ignores surrounding whitespace in an external CA', () => {
     const withCa = settings({
       externalCas: [{ protocol: 'cfssl', url: 'https://ca.example.com', caCert: 'PEM\n' }],
     })
@@ -68,8 +67,8 @@ describe('what is typed', () => {
   })
 })
 
-describe('a change made meanwhile by somebody else', () => {
-  it('stays, with what was touched here on top', () => {
+describe('a concurrent change', () => {
+  it('is preserved when local edits are reapplied', () => {
     const wanted = settings({ taskHistory: 2 })
     const latest = settings({ heartbeatSeconds: 9, taskHistory: 7 })
     expect(rebaseSettings(wanted, from, latest)).toEqual(settings({ heartbeatSeconds: 9, taskHistory: 2 }))

@@ -1,4 +1,4 @@
-// The form of the swarm's settings: what was typed, what it means, and which field is wrong. Pure.
+// Converts between the settings form and `SwarmSettings`.
 import { seenSwarmSettings, swarmSettings, type SwarmSettings } from '../../../shared/model/swarm.ts'
 import { validate, type Validated } from '../../ui/form/validation.ts'
 
@@ -9,11 +9,11 @@ const unitSeconds: Readonly<Record<LifeUnit, number>> = { minutes: 60, hours: 36
 export interface CaForm {
   readonly url: string
   readonly caCert: string
-  /** Only for the form's list. */
+  /** The React list key. */
   readonly key: string
 }
 
-/** Numbers as a NumberInput holds them: text where they are not (yet) one. */
+/** NumberInput gives a string while the input is not a valid number. */
 export interface SettingsForm {
   readonly taskHistory: string | number
   readonly heartbeatSeconds: string | number
@@ -41,11 +41,10 @@ export function settingsFormOf(settings: SwarmSettings): SettingsForm {
   }
 }
 
-/** The largest unit that holds it whole. */
+/** The largest unit that gives a whole number. */
 export const lifeUnitOf = (seconds: number): LifeUnit =>
   lifeUnits.findLast((unit) => seconds % unitSeconds[unit] === 0) ?? 'minutes'
 
-/** What the form says, on top of `from`; or what is wrong with it. */
 export function readSettings(form: SettingsForm, from: SwarmSettings): Validated<SwarmSettings> {
   const result = validate(swarmSettings, {
     ...from,
@@ -59,7 +58,7 @@ export function readSettings(form: SettingsForm, from: SwarmSettings): Validated
   return result.data === undefined ? result : { data: keepSame(result.data, from) }
 }
 
-/** External CAs that differ only in white space are the same as before. */
+/** External CAs that differ only in surrounding whitespace count as unchanged. */
 function keepSame(settings: SwarmSettings, from: SwarmSettings): SwarmSettings {
   const trimmed = from.externalCas.map((each) => ({
     ...each,
@@ -69,7 +68,6 @@ function keepSame(settings: SwarmSettings, from: SwarmSettings): SwarmSettings {
   return sameValue(settings.externalCas, trimmed) ? { ...settings, externalCas: from.externalCas } : settings
 }
 
-/** The fields in which two settings differ. */
 export function changedSettings(
   settings: SwarmSettings,
   from: SwarmSettings,
@@ -78,7 +76,7 @@ export function changedSettings(
 }
 const settingKeys = swarmSettings.keyof().options
 
-/** The user's changes on top of what the settings are by now. */
+/** Reapplies the user's changes to the latest settings. */
 export function rebaseSettings(
   wanted: SwarmSettings,
   from: SwarmSettings,

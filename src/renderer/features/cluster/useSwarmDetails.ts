@@ -1,4 +1,4 @@
-// The swarm's settings, CA and masked tokens, read again while they change and once an operation on the swarm ended.
+// Loads the swarm's settings, CA and masked tokens. Polls them, and reloads when a swarm operation changes state.
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -15,7 +15,7 @@ export interface SwarmDetailsState {
   readonly retry: () => void
 }
 
-/** Nothing tells that a setting changed, so it is asked; milliseconds. */
+/** No event reports a settings change, so polling is required. */
 const usualMs = 10_000
 const rotatingMs = 2_000
 
@@ -26,7 +26,7 @@ export function useSwarmDetails(connectionId: string): SwarmDetailsState {
     refetchInterval: ({ state }) => (state.data?.ca.rotating === true ? rotatingMs : usualMs),
   })
   useReadAgain(connectionId)
-  // A query without data forgets its error as soon as it asks again, which without a leader takes 20 s
+  // Keep the last error. A query without data clears it on refetch, which takes 20 s without a leader.
   const [failed, setFailed] = useState<unknown>(null)
   if (result.error !== null && result.error !== failed) setFailed(result.error)
   if (result.isSuccess && failed !== null) setFailed(null)
@@ -37,14 +37,13 @@ export function useSwarmDetails(connectionId: string): SwarmDetailsState {
   }
 }
 
-/** The operations on the swarm as such, newest first. */
+/** Newest first. */
 export function useSwarmOperations(connectionId: string): readonly Operation[] {
   return useOperations().filter(
     (each) => each.connectionId === connectionId && each.action.kind.startsWith('swarm.'),
   )
 }
 
-/** Each change of an operation on the swarm is a reason to read it again. */
 function useReadAgain(connectionId: string): void {
   const queryClient = useQueryClient()
   const states = useSwarmOperations(connectionId)

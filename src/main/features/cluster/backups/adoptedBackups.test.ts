@@ -1,4 +1,3 @@
-// An archive that was saved elsewhere is enough to restore from: put back alone, it tells itself what it is.
 import { execFileSync } from 'node:child_process'
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -15,13 +14,13 @@ const { signal } = new AbortController()
 const at = new Date('2026-01-31T10:00:00.000Z')
 const node = '7xi9hywbz81q1gz2rbo6edoom'
 
-describe('an archive that lies in the folder alone', () => {
+describe('an archive without a manifest', () => {
   let parent = ''
   let folder = ''
   let backups: Backups
   const unnamed = (): null => null
 
-  /** As a manager's copy is packed. */
+  /** Uses the same layout as a real backup. */
   async function packed(
     name: string,
     addresses: object = { AdvertiseAddr: '10.0.0.11:2377' },
@@ -48,12 +47,12 @@ describe('an archive that lies in the folder alone', () => {
     parent = await mkdtemp(join(tmpdir(), 'swarmdeck-adopted-'))
     folder = join(parent, 'backups')
     backups = fileBackups(folder, unnamed)
-    // The folder is there before the first backup.
+    // Listing creates the folder.
     expect(await backups.list()).toEqual([])
   })
   afterEach(() => rm(parent, { recursive: true, force: true }))
 
-  it('is offered with what it says of itself, and read like any other', async () => {
+  it('is listed with metadata from its contents and can be read', async () => {
     const path = await packed('prod-eu-node3-2026-01-31-1004.tar.gz')
     const [found] = await backups.list()
     expect(found).toMatchObject({
@@ -74,7 +73,7 @@ describe('an archive that lies in the folder alone', () => {
     expect(await fileBackups(folder, unnamed).list()).toEqual([found])
   })
 
-  it('may have any name, and is deleted whole', async () => {
+  it('can have any file name and is deleted with its manifest', async () => {
     await packed('größe.eu node1-2026-01-31-1004 (1).tar.gz')
     const [[found], again] = await Promise.all([backups.list(), backups.list()])
     expect(found?.id).toMatch(/^20260131T100000Z-gr--e-eu-node1-[0-9a-f]{6}$/)
@@ -83,7 +82,7 @@ describe('an archive that lies in the folder alone', () => {
     expect(await readdir(folder)).toEqual([])
   })
 
-  it('goes by its node’s name as soon as any connection has met it', async () => {
+  it('shows the hostname once any connection has seen the node', async () => {
     await packed('one.tar.gz')
     const store = await openStore({ dataDir: parent, secrets: sessionSecrets('a test'), log: () => {} })
     const links = nodeLinkTable(store.database)
@@ -104,12 +103,12 @@ describe('an archive that lies in the folder alone', () => {
     store.close()
   })
 
-  it('has its address from the managers it knew where it never gave one', async () => {
+  it('takes its address from the manager list if it has no advertise address', async () => {
     await packed('one.tar.gz', { ListenAddr: '0.0.0.0:2377' })
     expect(await backups.list()).toMatchObject([{ nodeAddress: '10.0.0.12' }])
   })
 
-  it('is not offered before it is whole', async () => {
+  it('is not listed until it is complete', async () => {
     const path = await packed('one.tar.gz')
     const whole = await readFile(path)
     await writeFile(path, whole.subarray(0, whole.length - 20))
@@ -118,7 +117,7 @@ describe('an archive that lies in the folder alone', () => {
     expect(await backups.list()).toHaveLength(1)
   })
 
-  it('is left alone where it is none of a manager', async () => {
+  it('is ignored if it is not a manager backup', async () => {
     await writeFile(join(folder, 'notes.tar.gz'), 'no archive')
     const path = join(folder, 'other.tar.gz')
     execFileSync('tar', ['-C', join(import.meta.dirname, '../../../../testing/data'), '-czf', path, 'raft'])

@@ -1,4 +1,4 @@
-// Archives that the user puts into the folder of backups alone: each gets what is known of it, from itself.
+// Generates a manifest for each archive that the user has copied into the backups folder.
 import { X509Certificate, randomBytes } from 'node:crypto'
 import { chmod, open, rename, stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
@@ -25,9 +25,9 @@ import { tarEntries } from './tarEntries.ts'
 
 const unstopped = new AbortController().signal
 
-/** @returns takes in all that lie there alone; asked again meanwhile, it is the same work. Errors: `store.failed` */
+/** Concurrent calls to the returned function share one import. It throws `store.failed`. */
 export function adoption(folder: string): () => Promise<void> {
-  /** Archives that are none of a manager, by name, with how they were: one that is still being copied changes. */
+  /** The size and ctime of each invalid archive, so that one that was still being copied is retried. */
   const unfit = new Map<string, string>()
   let adopting: Promise<void> | null = null
 
@@ -40,10 +40,10 @@ export function adoption(folder: string): () => Promise<void> {
   }
 
   async function adopt(stem: string): Promise<void> {
-    // One that was being added while the folder was read has its manifest by now.
+    // A backup that was being written while the folder was listed has its manifest by now.
     if ((await stat(manifestIn(folder, stem)).catch(() => null)) !== null) return
     const path = archiveIn(folder, stem)
-    // By the time of any change, its owner's too.
+    // Unlike mtime, ctime also changes when the owner does.
     const { size, ctimeMs } = await stat(path).catch(() => ({ size: 0, ctimeMs: 0 }))
     const state = `${size} ${ctimeMs}`
     if (unfit.get(stem) === state) return
@@ -51,7 +51,7 @@ export function adoption(folder: string): () => Promise<void> {
       const known = await factsOf(path, stem)
       const about = manifestIn(folder, known.id)
       const part = `${about}.${randomBytes(3).toString('hex')}${partEnd}`
-      // It may be another account's.
+      // This fails if another account owns the file.
       await chmod(path, 0o600).catch(() => {})
       await write(part, [manifestBytes(known)], unstopped)
       await rename(part, about)
@@ -67,13 +67,13 @@ export function adoption(folder: string): () => Promise<void> {
     }))
 }
 
-/** @param stem the file's name without its end. Throws where it is no whole archive of a manager */
+/** Throws unless the file is a complete manager backup. `stem` is the file name without its extension. */
 async function factsOf(path: string, stem: string): Promise<Manifest> {
   const file = await open(path, 'r')
   try {
     const facts = await archiveFacts(pieces(file, unstopped))
     const sum = await sumOf(pieces(file, unstopped))
-    // Saved files are named after connection, node and time.
+    // Downloaded backups are named CONNECTION-NODE-TIME.
     const connectionName = stem.replace(/-\d{4}-\d\d-\d\d-\d{4}.*$/, '')
     const id = idForm.test(stem) ? stem : newId({ at: facts.at, node: connectionName })
     return { ...facts, ...sum, id, connectionName, engineVersion: '' }
@@ -82,9 +82,8 @@ async function factsOf(path: string, stem: string): Promise<Manifest> {
   }
 }
 
-// What an archive of Raft state tells of itself, for one that came alone: a file that was saved elsewhere, or made by hand.
+/** `node` is the node ID, because the hostname is stored only in the Raft log. */
 
-/** `node` is its id: its name is in the Raft log only. */
 type ArchiveFacts = Pick<Backup, 'swarmId' | 'node' | 'nodeAddress' | 'autolock' | 'at'>
 
 const files = {
@@ -96,14 +95,15 @@ const files = {
 const wanted: ReadonlySet<string> = new Set(Object.values(files))
 const peers = z.array(z.object({ node_id: z.string(), addr: z.string() }))
 
-/** Reads it to its end, so that a file that is still being copied is none yet. Throws where it is no manager's state. */
+/** Reads the whole archive, so that a partly copied file is rejected. Throws unless it holds a manager's state. */
 async function archiveFacts(bytes: AsyncIterable<Uint8Array>): Promise<ArchiveFacts> {
   const found = new Map<string, string>()
   let hasRaft = false
   let newest = 0
   await pipeline(bytes, createGunzip(), async (source: AsyncIterable<Uint8Array>) => {
     for await (const { path, changed, text } of tarEntries(source, wanted)) {
-      if (path !== 'swarm' && !path.startsWith('swarm/')) throw new Error(`It holds ${path}.`)
+      if (path !== 'swarm' && !path.startsWith('swarm/'))
+        throw new Error(`The archive contains an unexpected entry: ${path}.`)
       hasRaft ||= path.startsWith('swarm/raft/')
       newest = Math.max(newest, changed)
       if (text !== null) found.set(path, text)
@@ -111,32 +111,32 @@ async function archiveFacts(bytes: AsyncIterable<Uint8Array>): Promise<ArchiveFa
   })
   const textOf = (path: string): string => {
     const text = found.get(path)
-    if (text === undefined) throw new Error(`It is without ${path}.`)
+    if (text === undefined) throw new Error(`The archive does not contain ${path}.`)
     return text
   }
-  if (!hasRaft) throw new Error('It is without a Raft log.')
+  if (!hasRaft) throw new Error('The archive does not contain a Raft log.')
   const { node, swarmId } = managerOf(textOf(files.certificate))
   return {
     swarmId,
     node,
     nodeAddress: addressOf(textOf(files.addresses), found.get(files.managers) ?? '', node),
     autolock: isLocked(textOf(files.key)),
-    // What the engine wrote last is as old as the state.
+    // The most recent modification time dates the state.
     at: new Date(newest * 1000).toISOString(),
   }
 }
 
-/** Swarm names a node in its certificate: CN is its id, O its swarm's, OU its role. */
+/** In a swarm certificate, CN is the node ID, O the swarm ID and OU the role. */
 function managerOf(pem: string): { readonly node: string; readonly swarmId: string } {
   const { subject } = new X509Certificate(pem)
   const of = (key: string): string | undefined => new RegExp(`^${key}=(.+)$`, 'm').exec(subject)?.[1]
   const [node, swarmId] = [of('CN'), of('O')]
   if (node === undefined || swarmId === undefined || of('OU') !== 'swarm-manager')
-    throw new Error('It is not of a manager.')
+    throw new Error('The certificate does not belong to a manager.')
   return { node, swarmId }
 }
 
-/** One that joined without giving an address is found among the managers it knew. Empty where it is nowhere. */
+/** Falls back to the list of known managers if the node joined without an advertise address. May be empty. */
 function addressOf(addresses: string, managers: string, node: string): string {
   const own = savedAddresses(addresses)?.advertise ?? ''
   if (own !== '') return hostOf(own)

@@ -1,11 +1,11 @@
-// The node's certificate in an archive of Raft state. It is of the backup's day, and may have expired since.
+// Reads the node certificate from a Raft backup, since it may have expired.
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
 import { tarEntries } from './tarEntries.ts'
 
 const path = 'swarm/certificates/swarm-node.crt'
 
-/** PEM; empty where there is none. Throws where it is no such archive. */
+/** Returns PEM, or an empty string if there is no certificate. Throws if the archive is invalid. */
 export async function archiveCertificate(bytes: AsyncIterable<Uint8Array>): Promise<string> {
   let found = ''
   await pipeline(bytes, createGunzip(), async (source: AsyncIterable<Uint8Array>) => {

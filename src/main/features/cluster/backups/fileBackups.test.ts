@@ -44,7 +44,7 @@ describe('backups in a folder', () => {
   })
   afterEach(() => rm(parent, { recursive: true, force: true }))
 
-  it('gives back what was written, with its size and checksum', async () => {
+  it('returns the stored archive with its size and checksum', async () => {
     const added = await kept()
     expect(added).toMatchObject({
       ...facts,
@@ -56,31 +56,31 @@ describe('backups in a folder', () => {
     expect(await backups.get(added.id)).toEqual(added)
   })
 
-  it('keeps the files from everybody else', async () => {
+  it('makes the files readable only by their owner', async () => {
     const { id, path } = await kept()
     expectMode(folder, 0o700)
     expectMode(path, 0o600)
     expectMode(join(folder, `${id}.json`), 0o600)
   })
 
-  it('lists the newest first, and nothing where none was ever made', async () => {
+  it('starts empty and lists the newest backup first', async () => {
     expect(await backups.list()).toEqual([])
     const [old, young] = [await kept(), await kept({ at: '2026-02-01T10:00:00.000Z' })]
     expect((await backups.list()).map(({ id }) => id)).toEqual([young.id, old.id])
   })
 
-  it('names two of the same node and second differently', async () => {
+  it('gives distinct IDs to backups of the same node in the same second', async () => {
     const [one, other] = [await kept(), await kept()]
     expect(one.id).not.toBe(other.id)
   })
 
-  it('makes a file name of any node’s name', async () => {
+  it('derives a safe file name from any hostname', async () => {
     const { id } = await kept({ node: '../../etc/passwd üü' })
     expect(id).toMatch(/^[A-Za-z0-9_-]+$/)
     expect(await allOf(backups.read(id, signal))).toEqual(content)
   })
 
-  it('leaves nothing of one whose source breaks off, and says why', async () => {
+  it('leaves no files and rethrows if the source fails', async () => {
     async function* breaking(): AsyncGenerator<Uint8Array> {
       yield content
       throw new Error('the link broke')
@@ -89,7 +89,7 @@ describe('backups in a folder', () => {
     expect(await readdir(folder)).toEqual([])
   })
 
-  it('leaves nothing of one that is stopped', async () => {
+  it('leaves no files if canceled', async () => {
     const stop = new AbortController()
     async function* stopped(): AsyncGenerator<Uint8Array> {
       yield content
@@ -100,12 +100,12 @@ describe('backups in a folder', () => {
     expect(await readdir(folder)).toEqual([])
   })
 
-  it('says that the disk refused it', async () => {
+  it('reports a write failure', async () => {
     await writeFile(folder, 'a file where the folder should be')
     await expect(kept()).rejects.toMatchObject({ code: 'store.failed' })
   })
 
-  it('gives no byte of an archive that was changed', async () => {
+  it('yields no data from a modified archive', async () => {
     const { id, path } = await kept()
     await writeFile(path, Buffer.alloc(content.length, 'tfar'))
     const got: Uint8Array[] = []
@@ -116,7 +116,7 @@ describe('backups in a folder', () => {
     expect(got).toEqual([])
   })
 
-  it('gives no byte of an archive that grew or was cut', async () => {
+  it('rejects an archive that was extended or truncated', async () => {
     const { id, path } = await kept()
     await appendFile(path, 'x')
     await expect(allOf(backups.read(id, signal))).rejects.toMatchObject({
@@ -127,7 +127,7 @@ describe('backups in a folder', () => {
     await expect(allOf(backups.read(id, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
   })
 
-  it('lists the others where one manifest is damaged; that one can still be deleted', async () => {
+  it('omits a backup with a damaged manifest but can still delete it', async () => {
     const [good, bad] = [await kept(), await kept()]
     await writeFile(join(folder, `${bad.id}.json`), '{"id":')
     expect((await backups.list()).map(({ id }) => id)).toEqual([good.id])
@@ -136,7 +136,7 @@ describe('backups in a folder', () => {
     expect((await readdir(folder)).filter((name) => name.startsWith(bad.id))).toEqual([])
   })
 
-  it('offers no manifest whose archive is gone', async () => {
+  it('ignores a manifest whose archive is missing', async () => {
     const { id, path } = await kept()
     await rm(path)
     expect(await backups.list()).toEqual([])
@@ -151,7 +151,7 @@ describe('backups in a folder', () => {
     await expect(backups.remove(id)).rejects.toMatchObject({ code: 'backup.notFound' })
   })
 
-  it('touches no file outside its folder, whatever the id', async () => {
+  it('never accesses files outside its folder, regardless of the ID', async () => {
     await mkdir(folder)
     await writeFile(join(parent, 'other.json'), '{}')
     await writeFile(join(parent, 'other.tar.gz'), 'x')
@@ -162,7 +162,7 @@ describe('backups in a folder', () => {
     expect((await readdir(parent)).sort()).toEqual(['backups', 'other.json', 'other.tar.gz'])
   })
 
-  it('deletes what a killed program left half written, but not what is being written', async () => {
+  it('deletes abandoned partial files but not recent ones', async () => {
     await mkdir(folder)
     const [dead, live] = [join(folder, 'a.tar.gz.part'), join(folder, 'b.tar.gz.part')]
     for (const path of [dead, live]) await writeFile(path, 'half')

@@ -1,5 +1,5 @@
-// The backups as files in one folder (`backupFolder.ts`). What holds keys is readable by this OS account only, and is there
-// whole or not at all.
+// Stores backups as files (see backupFolder.ts). They contain keys, so they are readable only by this OS account.
+// Writes are atomic.
 import { chmod, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { AppError } from '../../../../shared/errors.ts'
 import { jsonOf } from '../../../core/platform/jsonOf.ts'
@@ -24,8 +24,8 @@ import type { Backups } from './backups.ts'
 import { pieces, sumOf, write, type Sum } from './fileBytes.ts'
 
 /**
- * @param folder is made on first use; besides another Swarmdeck only the user writes there, to bring an archive back
- * @param nameOf a node's name by its id, which is all that an archive that came alone tells; null where it is not known
+ * @param folder created on first use. Other Swarmdeck processes and the user may also add files to it.
+ * @param nameOf looks up a hostname, because an imported archive contains only the node ID
  */
 export function fileBackups(folder: string, nameOf: (nodeId: string) => string | null): Backups {
   const pathOf = (id: string): string => archiveIn(folder, id)
@@ -38,16 +38,16 @@ export function fileBackups(folder: string, nameOf: (nodeId: string) => string |
       throw fileError(error, id)
     })
     const { data: known } = manifest.safeParse(jsonOf(text))
-    // A node may be met only after its archive was taken in.
+    // The hostname may become known only after the archive was imported.
     if (known?.id === id) return { ...known, node: nameOf(known.node) ?? known.node }
-    throw new AppError('backup.damaged', `What is known of the backup ${id} cannot be read.`, {
+    throw new AppError('backup.damaged', `The manifest of backup ${id} is invalid.`, {
       details: { path },
     })
   }
 
   return {
     async list() {
-      // Made here too, so that an archive can be put into it.
+      // Create the folder now, so that the user can copy an archive into it.
       await mkdir(folder, { recursive: true, mode: 0o700 }).catch(() => {})
       await sweep(folder)
       await adopt()
@@ -82,7 +82,7 @@ export function fileBackups(folder: string, nameOf: (nodeId: string) => string |
         const known: Manifest = { ...facts, id, ...written }
         await write(`${about}${partEnd}`, [manifestBytes(known)], signal)
         signal.throwIfAborted()
-        // The archive last: one without its manifest would be taken for the user's.
+        // Rename the archive last, because an archive without a manifest would be imported.
         for (const path of [about, archive]) await rename(`${path}${partEnd}`, path)
         return { ...known, path: archive }
       } catch (error) {
@@ -108,11 +108,11 @@ export function fileBackups(folder: string, nameOf: (nodeId: string) => string |
 
     async remove(id) {
       await read(id).catch((error: unknown) => {
-        // One that is damaged can be deleted.
+        // A damaged backup can still be deleted.
         if (!(error instanceof AppError && error.code === 'backup.damaged')) throw error
       })
       try {
-        // The archive first: without its manifest it would be taken in again.
+        // Delete the archive first, because an archive without a manifest would be imported again.
         await rm(pathOf(id), { force: true })
         await rm(manifestIn(folder, id), { force: true })
       } catch (error) {
@@ -122,13 +122,13 @@ export function fileBackups(folder: string, nameOf: (nodeId: string) => string |
   }
 }
 
-const notFound = (id: string): AppError => new AppError('backup.notFound', `There is no backup ${id} here.`)
+const notFound = (id: string): AppError => new AppError('backup.notFound', `Backup ${id} was not found.`)
 
 const damaged = (known: Manifest, found: Sum): AppError =>
   new AppError(
     'backup.damaged',
     found.bytes === known.bytes
-      ? `The backup of ${known.node} is not what was written: its checksum differs.`
+      ? `The backup of ${known.node} is damaged: its checksum does not match.`
       : `The backup of ${known.node} has ${found.bytes} bytes instead of ${known.bytes}.`,
     { details: { expected: known.sha256, found: found.sha256 } },
   )

@@ -1,4 +1,4 @@
-// The bytes of a private file, with their checksum: written whole, read in pieces.
+// Writes and reads private files in chunks, with a SHA-256 checksum.
 import { createHash } from 'node:crypto'
 import { open, type FileHandle } from 'node:fs/promises'
 import type { Backup } from '../../../../shared/model/swarm.ts'
@@ -6,10 +6,10 @@ import type { Backup } from '../../../../shared/model/swarm.ts'
 export type Sum = Pick<Backup, 'bytes' | 'sha256'>
 type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
-/** A multiple of three, for whoever makes base64 of each. */
+/** A multiple of three, so that each chunk can be base64-encoded without padding. */
 const pieceBytes = 192 * 1024
 
-/** Makes the file, for this OS account only, and writes it through to the disk. */
+/** Creates a file that only this OS account can read, and syncs it to disk. */
 export async function write(path: string, bytes: Bytes, signal: AbortSignal): Promise<Sum> {
   const file = await open(path, 'wx', 0o600)
   try {
@@ -24,7 +24,7 @@ export async function write(path: string, bytes: Bytes, signal: AbortSignal): Pr
   }
 }
 
-/** From its beginning. Each piece is a buffer of its own. */
+/** Always starts at the beginning of the file. Buffers are not reused. */
 export async function* pieces(file: FileHandle, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   for (let position = 0; ;) {
     signal.throwIfAborted()
@@ -35,7 +35,6 @@ export async function* pieces(file: FileHandle, signal: AbortSignal): AsyncGener
   }
 }
 
-/** @param take is given each piece on the way */
 export async function sumOf(bytes: Bytes, take?: (piece: Uint8Array) => Promise<void>): Promise<Sum> {
   const hash = createHash('sha256')
   let total = 0

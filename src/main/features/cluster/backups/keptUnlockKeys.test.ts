@@ -1,4 +1,4 @@
-// Which unlock key is there for a swarm and for each of its backups, whatever becomes of the swarm's own.
+/** Simulates the OS keychain that the desktop app uses. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,6 @@ import { keyOf } from '../restoreSwarm.ts'
 import { keptAgain } from '../restoreSteps.ts'
 import { keptUnlockKeys } from './keptUnlockKeys.ts'
 
-/** A keychain of the operating system, as the desktop has one. */
 const keychain: SecretStore = {
   persistent: true,
   reason: null,
@@ -41,7 +40,7 @@ const backup = (id: string, more: Partial<Backup> = {}): Backup => ({
 })
 const opens = (id: string): string | null => keys.backupKeys.of(backup(id))
 
-/** The program as it starts on that folder. */
+/** Simulates starting Swarmdeck on the data folder. */
 async function start(secrets: SecretStore): Promise<void> {
   store = await openStore({ dataDir: folder, secrets, log: () => {} })
   keys = keptUnlockKeys({
@@ -61,7 +60,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-it('a backup keeps the key of its time when the swarm’s is rotated', async () => {
+it('keeps the original key of a backup when the swarm key is rotated', async () => {
   await keys.unlockKeys.keep('s1', 'first')
   expect(opens('b1')).toBe('first')
   await keys.unlockKeys.keep('s1', 'second')
@@ -70,7 +69,7 @@ it('a backup keeps the key of its time when the swarm’s is rotated', async () 
   expect([opens('b1'), opens('b2'), keys.unlockKeys.kept('s1')]).toEqual(['first', 'second', 'third'])
 })
 
-it('a key that the desktop keeps is still kept there after it was kept in the browser too', async () => {
+it('preserves a key saved by the desktop app after it is also saved in browser mode', async () => {
   const restart = async (secrets: SecretStore): Promise<void> => {
     store.close()
     await start(secrets)
@@ -84,7 +83,7 @@ it('a key that the desktop keeps is still kept there after it was kept in the br
   expect(keys.unlockKeys.kept('s1')).toBe('present')
 })
 
-it('a backup keeps its key when the swarm ends or turns autolock off; the swarm’s own is forgotten', async () => {
+it('keeps the key of a backup when the swarm key is retired', async () => {
   list.push(backup('open', { autolock: false }), backup('other', { swarmId: 's2' }))
   await keys.unlockKeys.keep('s1', 'first')
   await keys.unlockKeys.retire('s1')
@@ -92,7 +91,7 @@ it('a backup keeps its key when the swarm ends or turns autolock off; the swarm�
   expect([opens('b1'), opens('open'), opens('other')]).toEqual(['first', null, null])
 })
 
-it('a backup gets the key it was made with, also where another one is kept for the swarm', async () => {
+it('saves the key that a backup was made with, even if the saved swarm key differs', async () => {
   await keys.backupKeys.keep(backup('b1'), 'unasked')
   expect(opens('b1')).toBeNull()
   await keys.unlockKeys.keep('s1', 'rotated elsewhere since')
@@ -101,7 +100,7 @@ it('a backup gets the key it was made with, also where another one is kept for t
   expect(opens('b1')).toBe('present')
 })
 
-it('removing a backup forgets its key', async () => {
+it('deletes the key when its backup is removed', async () => {
   await keys.unlockKeys.keep('s1', 'first')
   await keys.unlockKeys.retire('s1')
   const { removeBackup } = backupHandlers({
@@ -109,7 +108,7 @@ it('removing a backup forgets its key', async () => {
     backups: { ...toolsWith({}).backups, get: async () => backup('b1'), remove: async () => {} },
     clusters: {
       connection: () => {
-        throw new Error('no connection is asked for')
+        throw new Error('unexpected connection lookup')
       },
     },
     audit: { add: () => 1 },
@@ -119,7 +118,7 @@ it('removing a backup forgets its key', async () => {
   expect(opens('b1')).toBeNull()
 })
 
-it('a key that the user wants kept no more goes from the backups too; older ones stay', async () => {
+it('removes a forgotten key from backups too, but keeps older keys', async () => {
   await keys.unlockKeys.keep('s1', 'first')
   await keys.unlockKeys.keep('s1', 'second')
   await keys.backupKeys.keep(backup('b2'), 'second')
@@ -128,8 +127,8 @@ it('a key that the user wants kept no more goes from the backups too; older ones
   expect([opens('b1'), opens('b2'), keys.unlockKeys.kept('s1')]).toEqual(['first', null, null])
 })
 
-it('restoring a backup needs no key to be typed where the one of its time is kept', async () => {
-  expect(() => keyOf(backup('b1'), undefined, keys)).toThrow('its unlock key of that time is needed')
+it('restores with the saved key of the backup if none is entered', async () => {
+  expect(() => keyOf(backup('b1'), undefined, keys)).toThrow('requires the unlock key')
   await keys.unlockKeys.keep('s1', 'first')
   await keys.unlockKeys.keep('s1', 'second')
   expect(keyOf(backup('b1'), undefined, keys)).toBe('first')
@@ -141,7 +140,7 @@ async function restoredWith(key: string, other?: string): Promise<void> {
   for await (const { detail } of keptAgain(backup('b1'), key, { ...keys, elsewhere })) throw new Error(detail)
 }
 
-it('keeps the keys of before beside the present one until all managers have taken that, over a restart', async () => {
+it('keeps previous keys across restarts until all managers have the current one', async () => {
   store.close()
   await start(keychain)
   for (const key of ['first', 'second', 'third', 'third']) await keys.unlockKeys.keep('s1', key)
@@ -155,7 +154,7 @@ it('keeps the keys of before beside the present one until all managers have take
   expect(keys.unlockKeys.all('s1')).toEqual([])
 })
 
-it('a rehearsal of a restore leaves the key of the swarm that another connection leads to, and keeps its own beside', async () => {
+it('saves the key of a test restore as a fallback, leaving the key of the live swarm', async () => {
   await keys.unlockKeys.keep('s1', 'present')
   await restoredWith('of the backup', 'prod')
   expect(keys.unlockKeys.kept('s1')).toBe('present')
@@ -163,7 +162,7 @@ it('a rehearsal of a restore leaves the key of the swarm that another connection
   expect(opens('b1')).toBe('of the backup')
 })
 
-it('a restored swarm has the key of its backup kept, where one was kept before', async () => {
+it('saves the key of a restored swarm only if a key was saved before', async () => {
   await restoredWith('typed')
   expect(keys.unlockKeys.kept('s1')).toBeNull()
   list = [backup('b1'), backup('b2')]

@@ -1,34 +1,33 @@
-// The unlock keys kept here. A backup made under autolock opens only with the key of its time, so that one stays with it when
-// the swarm gets another key, turns autolock off or ends.
+// Stores unlock keys. A backup made with autolock needs the key that was current at the time, so it keeps a copy
+// when the swarm rotates its key, turns autolock off or is deleted.
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import type { Log } from '../../../core/deps.ts'
 import { owners, type Secrets } from '../../../core/store/secrets.ts'
 import type { Backups } from './backups.ts'
 
-/** Unlock keys that the user asked to keep, sealed as passwords are. */
+/** Keys that the user chose to save. They are encrypted like passwords. */
 export interface UnlockKeys {
-  /** The one before stays beside it, and with the backups that need it. @returns whether it outlives the program */
+  /** The previous key becomes a fallback and stays with its backups. `persistent` means it survives a restart. */
   keep(swarmId: string, key: string): Promise<{ readonly persistent: boolean }>
-  /** Keeps one more, which opens a manager that has not taken the present one, or a copy of the swarm. */
+  /** Saves an extra key, for a manager that missed a rotation or for a restored copy of the swarm. */
   keepBeside(swarmId: string, key: string): Promise<void>
   kept(swarmId: string): string | null
-  /** The kept one, then those beside it. */
+  /** The current key, followed by the fallbacks. */
   all(swarmId: string): readonly string[]
-  /** Every manager has taken the present one: those beside it go. Never throws. */
+  /** Call once every manager has the current key. Never throws. */
   settle(swarmId: string): void
-  /** The swarm has no more use for it; the backups that need it keep it. Never throws. */
+  /** Deletes the swarm's keys, but leaves a copy with the backups that need it. Never throws. */
   retire(swarmId: string): Promise<void>
-  /** The user wants it kept no more, not with backups either. */
+  /** Deletes the swarm's keys, including the backups' copies of the current key. */
   forget(swarmId: string): Promise<void>
-  /** The swarm that this connection led to last: a locked engine does not say which it is in. Null where none is known. */
+  /** The connection's last known swarm ID. Needed because a locked node does not report it. */
   lastSwarm(connectionId: string): string | null
 }
 
-/** The unlock keys that open the backups made under autolock, each as long as its backup. */
+/** The unlock keys of backups made with autolock. Each is stored for as long as its backup exists. */
 export interface BackupKeys {
-  /** Null where none is kept. */
   of(backup: Pick<Backup, 'id' | 'swarmId'>): string | null
-  /** Keeps the key that opens the backup, where the user has that swarm's or the backup's kept. Never throws. */
+  /** Does nothing unless the user has already saved a key for this swarm or backup. Never throws. */
   keep(backup: Pick<Backup, 'id' | 'swarmId'>, key: string): Promise<void>
   forget(backupId: string): void
 }
@@ -47,7 +46,7 @@ export function keptUnlockKeys({ secrets, backups, lastSwarm, log }: KeyParts): 
   const kept = (swarmId: string): string | null => secrets.one(owners.swarm(swarmId))
   const lockedBackups = async (swarmId: string): Promise<string[]> =>
     (await backups.list()).filter((each) => each.autolock && each.swarmId === swarmId).map(({ id }) => id)
-  /** Those that have a key already were made with another one. */
+  /** Does not overwrite a backup's existing key, since that backup was made with a different one. */
   async function leaveWithBackups(swarmId: string): Promise<void> {
     for (const id of await lockedBackups(swarmId)) secrets.copy(owners.swarm(swarmId), owners.backup(id))
   }
@@ -70,7 +69,7 @@ export function keptUnlockKeys({ secrets, backups, lastSwarm, log }: KeyParts): 
         const before = kept(swarmId)
         if (before !== key) await leaveWithBackups(swarmId)
         if (before !== null && before !== key) await keepBeside(swarmId, before)
-        // What the desktop sealed stays where nothing can be sealed: it may be this very key, and the only lasting copy.
+        // Without a keychain, this leaves a key saved by the desktop app intact. It may be the only persistent copy.
         await secrets.keep(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },
@@ -81,7 +80,7 @@ export function keptUnlockKeys({ secrets, backups, lastSwarm, log }: KeyParts): 
         try {
           secrets.forgetAll(owners.swarmBeside(swarmId))
         } catch (error) {
-          log('warn', 'Unlock keys that are not needed any more are still kept', { error: String(error) })
+          log('warn', 'Could not delete obsolete unlock keys', { error: String(error) })
         }
       },
       retire: async (swarmId) => {
@@ -90,8 +89,8 @@ export function keptUnlockKeys({ secrets, backups, lastSwarm, log }: KeyParts): 
           secrets.forgetAll(owners.swarm(swarmId))
           secrets.forgetAll(owners.swarmBeside(swarmId))
         } catch (error) {
-          // The swarm has changed by now: that is not told as failed because of a key that is kept for longer.
-          log('warn', 'An unlock key that is not needed any more is still kept', { error: String(error) })
+          // The swarm change has already succeeded, so a leftover key must not fail the operation.
+          log('warn', 'Could not delete an obsolete unlock key', { error: String(error) })
         }
       },
       forget: async (swarmId) => {
@@ -112,8 +111,8 @@ export function keptUnlockKeys({ secrets, backups, lastSwarm, log }: KeyParts): 
         try {
           await secrets.keep(owners.backup(backup.id), 0, key)
         } catch (error) {
-          // The backup is made all the same, and gets the key when the swarm lets go of it.
-          log('warn', 'The unlock key could not be kept with its backup', {
+          // The backup is still valid, and gets a copy of the key when the swarm rotates or retires it.
+          log('warn', 'Could not save the unlock key for a backup', {
             backup: backup.id,
             error: String(error),
           })

@@ -1,20 +1,19 @@
-// Reads a tar archive as it comes: what is in it, and the text of a few small files.
+// Streams the entries of a tar archive and reads the text of selected small files.
 import { Readable } from 'node:stream'
 import { text as textOf } from 'node:stream/consumers'
 import { extract } from 'tar-stream'
 
 export interface TarFound {
   readonly path: string
-  /** When it was changed last, seconds since 1970. */
+  /** Seconds since the epoch. */
   readonly changed: number
-  /** Of the files that were asked for; null for all others. */
+  /** Null unless the file was requested. */
   readonly text: string | null
 }
 
-/** More is none of the files that are read here. */
 const mostText = 256 * 1024
 
-/** To the end of the source. Throws where it is no archive, or ends early. */
+/** Throws if the archive is invalid or truncated. */
 export async function* tarEntries(
   source: AsyncIterable<Uint8Array>,
   wanted: ReadonlySet<string>,

@@ -1,4 +1,3 @@
-// Work with an engine down, on a machine that is played: when it counts as running again, and when nobody may say so.
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import type { Glimpse } from '../../../core/actions/steps.ts'
@@ -15,7 +14,7 @@ const job = {
   ...changes.copy,
 } as const
 
-/** A machine whose job says these lines one after the other, the last one from then on. */
+/** A fake node whose job reports these status lines in order, then repeats the last one. */
 function machine(...lines: readonly string[]) {
   const left = [...lines]
   let asked = 0
@@ -36,7 +35,7 @@ function machine(...lines: readonly string[]) {
   return {
     down: new EngineDown('node2', (signal) => host.shell(signal)),
     asked: () => asked,
-    /** What it says once it was asked to stop. */
+    /** Sets the status lines reported after a stop request. */
     afterStop: (...next: readonly string[]) => {
       onStop = next
     },
@@ -50,7 +49,7 @@ async function end<T>(steps: AsyncGenerator<Glimpse, T, undefined>): Promise<T> 
   }
 }
 const begun = async (of: EngineDown): Promise<void> => end<void>(of.begin(job, never))
-/** Follows, and stops as soon as there is something to see. */
+/** Aborts after the first progress update. */
 async function stoppedAmid(of: EngineDown, until: 'changing' | 'started' | 'packed'): Promise<unknown> {
   const stop = new AbortController()
   const following = of.follow(until, stop.signal)
@@ -60,8 +59,8 @@ async function stoppedAmid(of: EngineDown, until: 'changing' | 'started' | 'pack
 }
 const kindOf = ({ kind }: Reached): string => kind
 
-describe('an engine that is down for some work', () => {
-  it('is open from the first request on, and while it is only changing or starting', async () => {
+describe('a job that stops Docker', () => {
+  it('is pending from its start through the changing and starting phases', async () => {
     const { down } = machine('stopping', 'changing', 'starting')
     expect(down.unsettled).toBe(false)
     await begun(down)
@@ -69,13 +68,11 @@ describe('an engine that is down for some work', () => {
     await end(down.follow('changing', never))
     expect(down.unsettled).toBe(true)
     await end(down.follow('starting', never))
-    expect(down.unsettledInWords).toBe(
-      'Whether the engine of node2 runs is not known; the machine starts it by itself',
-    )
+    expect(down.unsettledInWords).toBe('Docker on node2 may still be down, but should restart automatically')
   })
 
   it.each(['started', 'packing', `packed ${'0'.repeat(64)} 12`])(
-    'is settled once the machine says %s, so that what was sent there can be deleted',
+    'can be cleaned up once the node reports %s',
     async (line) => {
       const { down } = machine('changing', line)
       await begun(down)
@@ -85,7 +82,7 @@ describe('an engine that is down for some work', () => {
     },
   )
 
-  it('is asked to stop if a phase lasts for an hour, and stays open until it runs again', async () => {
+  it('is asked to stop if a phase lasts an hour, and stays pending until Docker is running', async () => {
     const { down, asked, afterStop } = machine('changing')
     afterStop('failed stopped')
     await begun(down)
@@ -101,7 +98,7 @@ describe('an engine that is down for some work', () => {
     expect(down.unsettled).toBe(false)
   })
 
-  it('that the user stops stays open until the machine says that it runs', async () => {
+  it('stays pending after a user stop until Docker is running', async () => {
     const { down, asked, afterStop } = machine('changing')
     afterStop('changing', 'failed stopped')
     await begun(down)
@@ -113,7 +110,7 @@ describe('an engine that is down for some work', () => {
     expect(down.unsettled).toBe(false)
   })
 
-  it('whose work was too far to be stopped is followed until it is started', async () => {
+  it('runs until Docker has started if it is too late to stop', async () => {
     const { down, afterStop } = machine('changing')
     afterStop('starting', 'started')
     await begun(down)
@@ -122,7 +119,7 @@ describe('an engine that is down for some work', () => {
     expect(down.unsettled).toBe(false)
   })
 
-  it('stays open where settling is given up, too', async () => {
+  it('stays pending if waiting for Docker is also aborted', async () => {
     const { down, afterStop } = machine('changing')
     afterStop('changing')
     await begun(down)
@@ -135,11 +132,11 @@ describe('an engine that is down for some work', () => {
     expect(down.unsettled).toBe(true)
   })
 
-  it('with a change on trial is open until the machine has heard that it stays', async () => {
+  it('stays pending until its change is committed', async () => {
     const { down } = machine('starting', 'trying')
     await begun(down)
     expect(kindOf(await end(down.follow('trying', never)))).toBe('reached')
-    expect(down.unsettledInWords).toBe('node2 itself puts back what it had, within some minutes')
+    expect(down.unsettledInWords).toBe('node2 will roll back automatically within a few minutes')
     expect(await end(down.close(never))).toBe(false)
     const kept = machine('trying', 'started')
     await begun(kept.down)
@@ -147,11 +144,11 @@ describe('an engine that is down for some work', () => {
     expect(kept.down.unsettled).toBe(false)
   })
 
-  it('that does not start is said to be down, and not that the machine starts it', async () => {
+  it('reports that Docker must be started manually if it fails to start', async () => {
     const { down } = machine('changing', 'down the engine did not start')
     await begun(down)
     await expect(end(down.follow('started', never))).rejects.toMatchObject({ code: 'docker.notRunning' })
-    expect(down.unsettledInWords).toBe('The engine of node2 is down, and has to be started by hand')
+    expect(down.unsettledInWords).toBe('Docker on node2 is down and must be started manually')
     expect(await end(down.close(never))).toBe(false)
   })
 })

@@ -1,4 +1,4 @@
-// One piece of work with the engine of a machine down: begun, followed, asked to end, and settled, over losses of the link.
+// Starts, monitors and stops a remote job that runs while Docker is stopped. It survives lost connections.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import { formatTimeout } from '../../../core/actions/deadlines.ts'
@@ -9,54 +9,53 @@ import { patiently } from './patience.ts'
 import { type JobStatus, type Workplace, makeWorkplace } from './workplace.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
-/** How long the machine itself may be away while its work goes on; milliseconds. */
+/** How long the node may be unreachable while its job runs. */
 export const awayMs = 10 * 60_000
 const requestMs = 60_000
 
-/** Where the machine has said that the engine was started, and that the change stays. */
+/** In these phases, Docker is running again and the change is permanent. */
 const runsAgain: ReadonlySet<JobStatus['phase']> = new Set(['started', 'packing', 'packed'])
 
-/** `running`: the engine runs as before, because it was asked to stop or something failed. */
+/** `running` means that the job was stopped or failed, and Docker is running without the change. */
 export type Reached =
   | { readonly kind: 'reached'; readonly status: JobStatus }
   | { readonly kind: 'running'; readonly error: AppError | null }
 
-/** Owns the workplace on the machine. */
+/** Owns the working directory on the node. */
 export class EngineDown {
   readonly machine: string
   readonly #shell: (signal: AbortSignal) => Promise<Shell>
   #place: Workplace | null = null
-  /** A job was begun of which it is not known that the engine runs again. */
+  /** True from the start of a job until Docker is known to be running again. */
   #unsettled = false
-  /** The machine itself said that its engine does not start. */
+  /** The node reported that Docker failed to start. */
   #failedToStart = false
   #unwanted = false
-  /** The engine runs with the change, which the machine undoes unless it is told to keep it. */
+  /** Docker is running with the change, but the node rolls it back unless it is committed. */
   #onTrial = false
-  /** The change of the last job stays. */
   #stays = false
 
-  /** @param machine its name, for messages @param shell a shell there, asked for anew each time */
+  /** `machine` is the node name for messages. `shell` is called for every request, so that it can reconnect. */
   constructor(machine: string, shell: (signal: AbortSignal) => Promise<Shell>) {
     this.machine = machine
     this.#shell = shell
   }
 
-  /** Whether the engine may be down, or has a change on trial. */
+  /** True if Docker may be down or a change is not yet committed. */
   get unsettled(): boolean {
     return this.#unsettled
   }
 
-  /** How the engine stands while that is so, one sentence without its full stop; null once that is settled. */
+  /** Describes the pending state in a sentence without a final period. Null if nothing is pending. */
   get unsettledInWords(): string | null {
     if (!this.#unsettled) return null
-    if (this.#failedToStart) return `The engine of ${this.machine} is down, and has to be started by hand`
+    if (this.#failedToStart) return `Docker on ${this.machine} is down and must be started manually`
     return this.#onTrial
-      ? `${this.machine} itself puts back what it had, within some minutes`
-      : `Whether the engine of ${this.machine} runs is not known; the machine starts it by itself`
+      ? `${this.machine} will roll back automatically within a few minutes`
+      : `Docker on ${this.machine} may still be down, but should restart automatically`
   }
 
-  /** See `Accepted.leftovers`. */
+  /** See `AcceptedAction.leftovers`. */
   get leftovers(): string[] {
     if (!this.#unsettled) return []
     const problem = this.#failedToStart ? 'did not start' : 'was stopped and should restart automatically'
@@ -65,13 +64,13 @@ export class EngineDown {
     ]
   }
 
-  /** The folder there, made on first use. */
+  /** Creates the directory on first use. */
   async place(rootDir: string, signal: AbortSignal): Promise<Workplace> {
     this.#place ??= await makeWorkplace(this.#shell, rootDir, signal)
     return this.#place
   }
 
-  /** Begins a job. A stop that comes now is heard by `follow`: whether this was carried out must be known. */
+  /** The start request cannot be aborted, because its outcome must be known. `waitForPhase` handles a stop. */
   async *begin(job: Job, signal: AbortSignal): AsyncGenerator<Glimpse> {
     const place = await this.place(job.rootDir, signal)
     signal.throwIfAborted()
@@ -86,8 +85,8 @@ export class EngineDown {
   }
 
   /**
-   * Until the job is so far. When `signal` aborts, the job is asked to end and this throws the signal's reason.
-   * @throws AppError `docker.notRunning` if the engine does not start, `timeout` if a phase does not end
+   * If `signal` aborts, asks the job to stop and throws the signal's reason.
+   * @throws AppError `docker.notRunning` if Docker does not start, `timeout` if a phase does not end
    */
   async *follow(
     until: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
@@ -98,17 +97,17 @@ export class EngineDown {
     try {
       const end = yield* followJob(place, until, { machine: this.machine, signal, limitMs: awayMs })
       if (end.kind === 'stalled') {
-        // As after a stop by the user, the machine undoes the change and starts its engine.
+        // The node rolls back and starts Docker, as it does when the user stops the job.
         await this.#ask(place)
         throw new AppError(
           'timeout',
-          `The work on ${this.machine} made no progress for ${formatTimeout(PHASE_TIMEOUT_MS)}. Last status: ${words[end.phase] ?? end.phase}.`,
-          { hint: 'Log in there and check the disk and the engine: systemctl status docker.' },
+          `The job on ${this.machine} made no progress for ${formatTimeout(PHASE_TIMEOUT_MS)}. Last status: ${words[end.phase] ?? end.phase}.`,
+          { hint: 'Log in to the node, check its disk and run systemctl status docker.' },
         )
       }
       this.#onTrial = end.kind === 'reached' && end.status.phase === 'trying'
       this.#stays = end.kind === 'reached' && runsAgain.has(end.status.phase)
-      // A job that failed or was stopped says so only once its engine runs.
+      // A job reports that it failed or stopped only after Docker is running again.
       if (end.kind !== 'reached' || this.#stays) this.#unsettled = false
       if (end.kind === 'reached') return end
       return { kind: 'running', error: end.kind === 'failed' ? end.error : null }
@@ -119,7 +118,7 @@ export class EngineDown {
     }
   }
 
-  /** Until the engine runs again, however it came to that; a job that nobody wants any more is asked to end. */
+  /** Waits until Docker is running again. Resends the stop request if there was one. */
   async *settle(signal: AbortSignal): AsyncGenerator<Glimpse, Reached> {
     const place = this.#place
     if (place === null || !this.#unsettled) return { kind: 'running', error: null }
@@ -127,7 +126,7 @@ export class EngineDown {
     return yield* this.follow('started', signal)
   }
 
-  /** Tells the machine that what is on trial there stays. `running` where it has undone it by then. */
+  /** Makes the change permanent. Returns `running` if the node has already rolled it back. */
   async *keep(signal: AbortSignal): AsyncGenerator<Glimpse, Reached> {
     const place = this.#place
     if (place !== null) yield* patiently((each) => place.keep(each), { signal, limitMs: awayMs })
@@ -135,8 +134,8 @@ export class EngineDown {
   }
 
   /**
-   * Until the last job's change is undone and the engine runs: by that job itself as long as it can, else by `back`.
-   * @throws AppError `engine.failed` where `back` fails, `docker.notRunning`
+   * Asks the last job to undo its change, or runs `rollbackJob` if the change is already committed.
+   * Throws `engine.failed` if the rollback fails, or `docker.notRunning`.
    */
   async *takeBack(back: Job, signal: AbortSignal): AsyncGenerator<Glimpse> {
     this.#unwanted = true
@@ -145,13 +144,16 @@ export class EngineDown {
     yield* this.begin(back, signal)
     const end = yield* this.settle(signal)
     if (end.kind === 'running') {
-      throw end.error ?? new AppError('engine.failed', `What was on ${this.machine} could not be put back.`)
+      throw (
+        end.error ??
+        new AppError('engine.failed', `The previous state of ${this.machine} could not be restored.`)
+      )
     }
   }
 
   /**
-   * Deletes what is on the machine, unless the engine there may still be down. What cannot be deleted goes by itself, a
-   * quarter of an hour later. @returns whether it is gone
+   * Deletes the working directory unless Docker may still be down. Returns false if it remains, in which case
+   * the node deletes it after 15 minutes.
    */
   async *close(signal: AbortSignal): AsyncGenerator<Glimpse, boolean> {
     const place = this.#place
@@ -166,17 +168,14 @@ export class EngineDown {
     }
   }
 
-  /** Tells the job to end; where the link is away, `settle` does it. */
+  /** If the connection is down, `waitForDocker` resends the request. */
   async #ask(place: Workplace): Promise<void> {
     this.#unwanted = true
     await place.stop(AbortSignal.timeout(requestMs / 4)).catch(() => {})
   }
 }
 
-// Follows a job on a machine until it is as far as asked, over losses of the link: it goes on there by itself.
-
 type Phase = JobStatus['phase']
-/** In the order they come. */
 const order: readonly Phase[] = [
   'waiting',
   'stopping',
@@ -188,35 +187,33 @@ const order: readonly Phase[] = [
   'packed',
 ]
 const everyMs = 500
-/** A job that says nothing for so long never began. */
+/** A job that reports no status within this time never started. */
 const beginMs = 30_000
 /** Each phase normally takes seconds or minutes. */
 const PHASE_TIMEOUT_MS = 60 * 60_000
 
 const words: Readonly<Partial<Record<Phase, string>>> = {
-  stopping: 'Waiting for the engine to stop',
-  changing: 'The engine is down',
-  starting: 'The engine starts',
-  trying: 'The engine runs with the change',
-  started: 'The engine was started',
-  packing: 'Packing the copy',
+  stopping: 'Waiting for Docker to stop',
+  changing: 'Docker is stopped',
+  starting: 'Starting Docker',
+  trying: 'Docker is running with the change',
+  started: 'Docker has started',
+  packing: 'Creating the archive',
 }
 
-/** How a job that is told to end, or fails, leaves the machine. */
 type JobEnd =
   | { readonly kind: 'reached'; readonly status: JobStatus }
-  /** It was asked to; nothing was changed and the engine runs. */
+  /** Stopped on request. Nothing was changed, and Docker is running. */
   | { readonly kind: 'stopped' }
-  /** The same, but something went wrong. */
+  /** Nothing was changed, and Docker is running. */
   | { readonly kind: 'failed'; readonly error: AppError }
-  /** It is still in this phase, and the engine may be down. */
+  /** The job is stuck in this phase, and Docker may be down. */
   | { readonly kind: 'stalled'; readonly phase: Phase }
 
 /**
- * @param machine its name, for messages
- * @param limitMs how long the machine may be away
- * @throws AppError `docker.notRunning` where the engine does not start, `engine.failed` where nothing is known of the job;
- *   the signal's reason
+ * Polls until the job reaches a phase. The job keeps running on the node if the connection drops.
+ * Throws `docker.notRunning` if Docker does not start, `engine.failed` if the job is missing, or the abort reason.
+ * @param timeoutMs how long the node may be unreachable
  */
 async function* followJob(
   place: Workplace,
@@ -235,27 +232,23 @@ async function* followJob(
           kind: 'failed',
           error: new AppError(
             'engine.failed',
-            `${machine}: ${status.reason}; nothing was changed there and its engine runs.`,
-            { hint: 'Correct the cause on that machine, then try again.' },
+            `${machine}: ${status.reason}. Nothing was changed, and Docker is running.`,
+            { hint: 'Fix the problem on that node, then try again.' },
           ),
         }
       case 'down':
-        throw new AppError(
-          'docker.notRunning',
-          `The engine of ${machine} does not start (${status.reason}).`,
-          {
-            hint: 'Log in there and start it by hand: systemctl start docker. Its log says why: journalctl -u docker.',
-            details: { said: status.said.slice(-2000) },
-          },
-        )
+        throw new AppError('docker.notRunning', `Docker failed to start on ${machine} (${status.reason}).`, {
+          hint: 'Log in to the node and run systemctl start docker. For details, run journalctl -u docker.',
+          details: { said: status.said.slice(-2000) },
+        })
       case 'gone':
-        throw new AppError('engine.failed', `${machine} knows nothing of this work any more.`, {
-          hint: 'Look there whether its engine runs.',
+        throw new AppError('engine.failed', `The job no longer exists on ${machine}.`, {
+          hint: 'Check that Docker is running on the node.',
         })
       case 'waiting':
         if (Date.now() - began > beginMs) {
-          throw new AppError('engine.failed', `The work on ${machine} did not begin.`, {
-            hint: 'Nothing was changed there. Look whether its disk is full, then try again.',
+          throw new AppError('engine.failed', `The job on ${machine} did not start.`, {
+            hint: 'Nothing was changed. Check whether the node’s disk is full, then try again.',
           })
         }
         break
@@ -264,7 +257,7 @@ async function* followJob(
     }
     if (status.phase !== shown) {
       phaseStartedAt = Date.now()
-      yield { detail: words[status.phase] ?? 'Beginning' }
+      yield { detail: words[status.phase] ?? 'Starting' }
     } else if (Date.now() - phaseStartedAt >= PHASE_TIMEOUT_MS)
       return { kind: 'stalled', phase: status.phase }
     shown = status.phase

@@ -1,22 +1,21 @@
-// How a machine stops and starts its engine. Pure: the commands only.
+// Commands that stop and start Docker under each init system.
 import { assertNever } from '../../../../shared/errors.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 
-/** `units`: the engine's own first, then the sockets that would start it again at the first request. */
+/** `units` lists Docker's service first, then the sockets that would reactivate it. */
 export type EngineService =
   | { readonly kind: 'systemd'; readonly units: readonly string[] }
   | { readonly kind: 'openrc' }
   | { readonly kind: 'sysv' }
   | { readonly kind: 'initd' }
 
-/** What is typed on most machines. */
 export const usualService: EngineService = { kind: 'systemd', units: ['docker.service', 'docker.socket'] }
 
-/** One command; as root. */
+/** The command must run as root. */
 export function serviceCommand(service: EngineService, verb: 'stop' | 'start'): string {
   switch (service.kind) {
     case 'systemd':
-      // Sockets first, so that nothing asked in between starts the engine again.
+      // Stop the sockets first, so that an incoming request cannot restart Docker.
       return shellLine(['systemctl', verb, ...[...service.units].reverse()])
     case 'openrc':
       return `rc-service docker ${verb}`
@@ -29,7 +28,7 @@ export function serviceCommand(service: EngineService, verb: 'stop' | 'start'): 
   }
 }
 
-/** Prints the end of the engine's log; as root. */
+/** Prints the end of the Docker log. Must run as root. */
 export function logCommand(service: EngineService, lines: number): string {
   if (service.kind !== 'systemd') return `tail -n ${lines} /var/log/docker.log`
   const [unit = 'docker.service'] = service.units

@@ -1,4 +1,4 @@
-// Containers of no service stop with the engine, and only the job starts them again.
+// Standalone containers stop with Docker, so the job has to restart them.
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -6,7 +6,7 @@ import { eventually } from '../../../../testing/lab/eventually.ts'
 import { ended, playedMachine, slow, type PlayedMachine } from '../../../../testing/cluster/jobFixture.ts'
 import { changes } from './stateChanges.ts'
 
-describe('plain containers', () => {
+describe('standalone containers', () => {
   let machine: PlayedMachine
   const areBack = (): Promise<number> =>
     eventually(() => expect(machine.containers()).toEqual(['aa11', 'bb22']))
@@ -17,19 +17,19 @@ describe('plain containers', () => {
   })
   afterEach(() => machine.close())
 
-  it('run again after the job, and those of services are left to the swarm', async () => {
+  it('are restarted after the job, while task containers are left to Swarm', async () => {
     await machine.run(changes.copy)
     expect(machine.status().phase).toBe('packed')
     await areBack()
     expect(machine.started()).toEqual(['aa11', 'bb22'])
   })
 
-  it('run again where the change fails', async () => {
+  it('are restarted if the change fails', async () => {
     await machine.run({ ...changes.copy, change: 'return 7' })
     await areBack()
   })
 
-  it('run again where the job is killed', async () => {
+  it('are restarted if the job is killed', async () => {
     const guard = machine.start({ ...changes.copy, change: slow(':') })
     await machine.reached()
     expect(machine.containers()).toEqual([])
@@ -39,14 +39,14 @@ describe('plain containers', () => {
     await areBack()
   })
 
-  it('run again after a trial that was undone, with the engine stopped twice', async () => {
+  it('are restarted after a rollback that stops Docker a second time', async () => {
     mkdirSync(join(machine.dir, 'new', 'swarm'), { recursive: true })
     await machine.run({ ...changes.replace('swarm.before'), trial: 1 })
     expect(machine.calls()).toHaveLength(4)
     await areBack()
   })
 
-  it('that cannot start yet hold nothing up, and do once they can, though the folder is gone', async () => {
+  it('are retried in the background, even after the working directory is deleted', async () => {
     writeFileSync(join(machine.fake, 'no-network'), '')
     await machine.run(changes.copy)
     expect(machine.status().phase).toBe('packed')
@@ -57,7 +57,7 @@ describe('plain containers', () => {
     expect(existsSync(machine.dir)).toBe(false)
   })
 
-  it('that went with the engine are asked for once', async () => {
+  it('are not retried if they were deleted on stop', async () => {
     machine.contain('removed1')
     writeFileSync(join(machine.fake, 'no-network'), '')
     await machine.run(changes.copy)

@@ -1,4 +1,4 @@
-// The scripts of the work that is done on a machine while its engine is down.
+/** This process's identity in the format that the scripts use. */
 import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,18 +15,17 @@ import { keeperScript } from './jobScript.ts'
 import { changes } from './stateChanges.ts'
 import { lives } from './lookScript.ts'
 
-/** This very process, as the scripts name one. */
 const ownName = execFileSync('sh', ['-c', `${lives}\nwho ${process.pid}`], { encoding: 'utf8' })
 
 let machine: PlayedMachine
 afterEach(() => machine.close())
 
-describe.each(shells)('a job on a machine with $shell', ({ words }) => {
+describe.each(shells)('a job run by $shell', ({ words }) => {
   beforeEach(() => {
     machine = playedMachine(words)
   })
 
-  it('copies the state while the engine is down, and packs it once that runs again', async () => {
+  it('copies the state while Docker is stopped and archives it after the restart', async () => {
     await machine.run({
       ...changes.copy,
       after: `cp "$FAKE/calls" "$FAKE/calls-before-packing"\n${changes.copy.after}`,
@@ -47,7 +46,7 @@ describe.each(shells)('a job on a machine with $shell', ({ words }) => {
   })
 
   it.each(['SIGTERM', 'SIGHUP', 'SIGKILL'] as const)(
-    'undoes the change and starts the engine though it gets %s',
+    'leaves Docker running and the state consistent after %s',
     async (signal) => {
       const guard = machine.start({
         change: slow('echo changed >"$root/swarm/raft/wal"'),
@@ -60,16 +59,16 @@ describe.each(shells)('a job on a machine with $shell', ({ words }) => {
       await ended(guard)
       writeFileSync(join(machine.fake, 'go'), '')
       expect(machine.runs()).toBe(true)
-      // A hang-up is the end of a login: the job goes on without it.
+      // SIGHUP only means that the SSH session ended, so the job continues.
       expect(existsSync(join(machine.fake, 'undone'))).toBe(signal !== 'SIGHUP')
       expect(machine.status().phase).toBe(signal === 'SIGHUP' ? 'started' : 'failed')
     },
   )
 
   it.each([
-    ['is down since', false],
-    ['was started with the machine', true],
-  ])('is brought to its end after a power loss, where the engine %s', async (_, isUp) => {
+    ['is still down', false],
+    ['started at boot', true],
+  ])('is cleaned up after a power loss if Docker %s', async (_, isUp) => {
     const guard = machine.start({
       change: slow('return 0'),
       undo: 'echo "$(wc -l <"$FAKE/calls")" >"$FAKE/undone"',
@@ -80,11 +79,11 @@ describe.each(shells)('a job on a machine with $shell', ({ words }) => {
     process.kill(Number(machine.workerId()), 'SIGKILL')
     await ended(guard)
     if (isUp) writeFileSync(join(machine.fake, 'engine'), '')
-    // A killed process may be there for another moment.
-    const end = { phase: 'failed', reason: 'it was killed on the machine' }
+    // A killed process may take a moment to disappear.
+    const end = { phase: 'failed', reason: 'the job was killed' }
     await eventually(() => expect(machine.ask()).toEqual(end))
     expect(machine.runs()).toBe(true)
-    // With the engine running it was stopped once more before anything was undone.
+    // If Docker was running, it is stopped again before the rollback.
     expect(readFileSync(join(machine.fake, 'undone'), 'utf8').trim()).toBe(isUp ? '2' : '1')
     expect(machine.ask()).toMatchObject({ phase: 'failed' })
     expect(existsSync(machine.at('swarmdeck.lock'))).toBe(false)
@@ -97,14 +96,14 @@ describe('a job', () => {
     machine = playedMachine()
   })
 
-  it('starts the engine where the change fails, and leaves no copy', async () => {
+  it('starts Docker and deletes the copy if the change fails', async () => {
     await machine.run({ ...changes.copy, change: `${changes.copy.change}; return 7` })
     expect(machine.status()).toEqual({ phase: 'failed', reason: 'the change failed' })
     expect(machine.runs()).toBe(true)
     expect(readdirSync(machine.dir)).not.toContain('swarm')
   })
 
-  it('starts the engine when it is asked to stop in the middle', async () => {
+  it('starts Docker if it is stopped midway', async () => {
     const guard = machine.start({ ...changes.copy, change: slow(':') })
     await machine.reached()
     expect(machine.runs()).toBe(false)
@@ -115,14 +114,14 @@ describe('a job', () => {
     writeFileSync(join(machine.fake, 'go'), '')
   })
 
-  it('never stops the engine when it was asked before', async () => {
+  it('does not stop Docker if a stop was already requested', async () => {
     writeFileSync(join(machine.dir, 'stop'), '')
     await machine.run(changes.copy)
     expect(machine.status()).toEqual({ phase: 'failed', reason: 'stopped' })
     expect(machine.calls()).toEqual([])
   })
 
-  it('finishes even where its guard was killed', async () => {
+  it('finishes even if its guard is killed', async () => {
     const guard = machine.start({ ...changes.copy, change: slow(changes.copy.change) })
     await machine.reached()
     guard.kill('SIGKILL')
@@ -132,28 +131,28 @@ describe('a job', () => {
     expect(machine.runs()).toBe(true)
   })
 
-  it('leaves an engine alone that cannot be stopped', async () => {
+  it('changes nothing if Docker cannot be stopped', async () => {
     writeFileSync(join(machine.fake, 'stop-fails'), '')
     await machine.run(changes.copy)
-    expect(machine.status()).toEqual({ phase: 'failed', reason: 'the engine could not be stopped' })
+    expect(machine.status()).toEqual({ phase: 'failed', reason: 'Docker could not be stopped' })
     expect(machine.calls()).toEqual([
       'stop docker.socket docker.service',
       'start docker.socket docker.service',
     ])
   })
 
-  it('says loudly that the engine does not start, after the change was undone', async () => {
+  it('rolls back and reports that Docker is down if it does not start', async () => {
     writeFileSync(join(machine.fake, 'start-fails'), '')
     await machine.run({ ...changes.replace('swarm.before'), change: `mv "$root/swarm" "$root/swarm.before"` })
-    expect(machine.status()).toMatchObject({ phase: 'down', reason: 'the engine did not start' })
+    expect(machine.status()).toMatchObject({ phase: 'down', reason: 'Docker did not start' })
     expect(machine.text('swarm', 'raft', 'wal')).toBe('present')
   })
 
-  it('does not work beside another one, and takes over from one that died', async () => {
+  it('respects the lock of a running job and takes over a stale lock', async () => {
     mkdirSync(machine.at('swarmdeck.lock'))
     writeFileSync(machine.at('swarmdeck.lock', 'who'), ownName)
     await machine.run(changes.copy)
-    expect(machine.status()).toEqual({ phase: 'failed', reason: 'another backup or restore works there' })
+    expect(machine.status()).toEqual({ phase: 'failed', reason: 'another backup or restore is in progress' })
     expect(machine.calls()).toEqual([])
     expect(existsSync(machine.at('swarmdeck.lock'))).toBe(true)
     writeFileSync(machine.at('swarmdeck.lock', 'who'), `${process.pid} 1`)
@@ -161,13 +160,13 @@ describe('a job', () => {
     expect(machine.status().phase).toBe('packed')
   })
 
-  it('takes over from one that died before it could say who it is', async () => {
+  it('takes over a lock with no recorded owner', async () => {
     mkdirSync(machine.at('swarmdeck.lock'))
     await machine.run(changes.copy)
     expect(machine.status().phase).toBe('packed')
   })
 
-  it('has its folder deleted when nobody asks for it any more, and not while a job works there', async () => {
+  it('deletes its working directory when idle, but not while a job is running', async () => {
     const rounds = join(machine.fake, 'rounds')
     writeFileSync(
       join(machine.dir, 'keeper'),
@@ -189,7 +188,7 @@ describe('a job', () => {
       writeFileSync(join(machine.dir, 'new', 'swarm', 'raft', 'wal'), 'restored')
     }
 
-    it('keeps the present one under its name, and can put it back', async () => {
+    it('moves the current state aside and can restore it', async () => {
       arrived()
       await machine.run({ change, undo, after })
       expect(machine.status()).toEqual({ phase: 'started' })
@@ -202,7 +201,7 @@ describe('a job', () => {
       expect(machine.runs()).toBe(true)
     })
 
-    it.each(['nothing', 'an empty folder'])('takes %s for no state, and puts that back', async (what) => {
+    it.each(['nothing', 'an empty folder'])('treats %s as no state and can roll back to it', async (what) => {
       rmSync(machine.at('swarm'), { recursive: true })
       if (what !== 'nothing') mkdirSync(machine.at('swarm'))
       arrived()
@@ -217,7 +216,7 @@ describe('a job', () => {
       ['before anything moved', 'return 1', 'present'],
       ['between the two moves', 'mv "$root/swarm" "$root/swarm.before"; return 1', 'present'],
       ['after both', `${change}\nreturn 1`, 'present'],
-    ])('puts it back where it fails %s', async (_, breaking, wal) => {
+    ])('rolls back if it fails %s', async (_, breaking, wal) => {
       arrived()
       await machine.run({ change: breaking, undo, after })
       expect(machine.status().phase).toBe('failed')
@@ -226,7 +225,7 @@ describe('a job', () => {
       expect(machine.runs()).toBe(true)
     })
 
-    it('puts it back after a power loss in its last moment', async () => {
+    it('rolls back if it is killed at the end of the change', async () => {
       arrived()
       const guard = machine.start({ change: `${change}\n${slow(':')}`, undo, after })
       await machine.reached()
@@ -237,7 +236,7 @@ describe('a job', () => {
       expect(machine.runs()).toBe(true)
     })
 
-    it('overwrites no state that was kept before', async () => {
+    it('does not overwrite a previously saved state', async () => {
       arrived()
       mkdirSync(machine.at('swarm.before'))
       writeFileSync(machine.at('swarm.before', 'mine'), '')
@@ -248,12 +247,12 @@ describe('a job', () => {
     })
   })
 
-  describe('that opens the node’s key', () => {
+  describe('that decrypts the node key', () => {
     const { change, undo, after } = changes.ready({ locked: true, outside: false })
     const key = (): string => machine.text('swarm', 'certificates', 'swarm-node.key')
     beforeEach(() => writeFileSync(join(machine.dir, 'new.key'), 'open'))
 
-    it('puts the other in its place with the same rights, and locks it again', async () => {
+    it('swaps the key, keeps its permissions and can restore the original', async () => {
       await machine.run({ change, undo, after })
       expect(key()).toBe('open')
       expect(statSync(machine.at('swarm', 'certificates', 'swarm-node.key')).mode & 0o777).toBe(0o600)
@@ -263,13 +262,13 @@ describe('a job', () => {
       expect(readdirSync(machine.at('swarm', 'certificates'))).toEqual(['swarm-node.key'])
     })
 
-    it('lets the engine start in no swarm where that is asked for, and puts it back', async () => {
+    it('can start Docker outside the swarm and roll that back', async () => {
       const state = machine.at('swarm', 'docker-state.json')
       writeFileSync(state, 'before')
       const both = changes.ready({ locked: true, outside: true })
       await machine.run({ change: both.change, undo: both.undo, after: both.after })
       expect([existsSync(state), key()]).toEqual([false, 'open'])
-      // As an engine leaves it that was refused a new cluster.
+      // Simulate the file that Docker leaves after a failed --force-new-cluster.
       writeFileSync(state, 'refused')
       await machine.run(changes.unready)
       expect([machine.text('swarm', 'docker-state.json'), key()]).toEqual(['before', 'locked'])
@@ -278,7 +277,7 @@ describe('a job', () => {
       expect([machine.text('swarm', 'docker-state.json'), key()]).toEqual(['before', 'locked'])
     })
 
-    it('leaves it locked where something fails', async () => {
+    it('leaves the key encrypted on failure', async () => {
       await machine.run({ change: `${change}\nreturn 1`, undo, after })
       expect(key()).toBe('locked')
       expect(readdirSync(machine.dir).filter((name) => name.includes('key'))).toEqual([])

@@ -1,6 +1,6 @@
-// What runs on the machine while its engine is down: on its own, so that neither a cut link nor the end of Swarmdeck can
-// leave the engine stopped. It stops the engine, changes something, starts it again; whatever goes wrong on the way, it
-// undoes the change and starts the engine. How it stands is one line in the file `status` of its folder.
+// The script that stops Docker, applies a change and restarts Docker. It runs detached on the node, so a lost
+// connection or Swarmdeck exiting cannot leave Docker stopped. On any failure, it undoes the change and starts
+// Docker. It reports progress as one line in the `status` file of its working directory.
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { serviceCommand, type EngineService } from './engineService.ts'
 import { findEngine, lives } from './lookScript.ts'
@@ -8,26 +8,26 @@ import { findEngine, lives } from './lookScript.ts'
 export interface Job {
   readonly rootDir: string
   readonly service: EngineService
-  /** Done while the engine is down. `$dir` is the job's folder, `$root` the engine's; a status other than 0 ends it. */
+  /** Runs while Docker is stopped. `$dir` is the working directory and `$root` the data root. Non-zero fails. */
   readonly change: string
-  /** Takes back what `change` did, as far as it got. */
+  /** Reverts `change`, even if it only partly completed. */
   readonly undo: string
-  /** Done once the engine runs again; may `say` more. */
+  /** Runs after Docker restarts. It can report further status with `say`. */
   readonly after: string
   /**
-   * Seconds for which the change is on trial once the engine runs with it: undone by the machine itself unless it is told to
-   * keep it, or leads a swarm by then. Without it the change stays.
+   * The trial period in seconds. The node rolls the change back after this time unless it was committed or the
+   * node has become a swarm leader. If omitted, the change is permanent immediately.
    */
   readonly trial?: number
 }
 
 /**
- * Longer than Swarmdeck waits for an engine to come up with a change before it tells the machine to keep it; seconds. Whoever
- * does not say so for as long has ended, or cannot reach the machine.
+ * Longer than Swarmdeck waits for Docker to start before committing. If no commit arrives in this time,
+ * Swarmdeck has exited or cannot reach the node.
  */
 export const trialSeconds = 300
 
-/** The SHA-256 of a file, hexadecimal. */
+/** Defines a shell function that prints a file's SHA-256 in hex. */
 export const checksum = String.raw`
 checksum() {
   if command -v sha256sum >/dev/null 2>&1; then sha256sum <"$1" | cut -d' ' -f1
@@ -36,10 +36,10 @@ checksum() {
 `
 
 /**
- * Containers of no service: the engine starts them again only where their restart policy says so. Those that ran are noted
- * before each stop, one file each in `plain`, and started after each start. That goes on beside the job, outliving it and its
- * folder: one in an overlay network cannot start before its node is unlocked and back in the swarm. The files are never removed,
- * because a container can start between the listing and a second stop.
+ * Docker restarts standalone containers only if they have a restart policy. Running ones are therefore recorded
+ * in `plain/` before each stop and started afterward. This runs in the background and outlives the job, because a
+ * container on an overlay network cannot start until the node is unlocked and has rejoined. Records are never
+ * removed, because a container can start between the listing and a second stop.
  */
 const plainContainers = String.raw`
 own_docker() {
@@ -64,7 +64,7 @@ wake_now() {
     [ $tries = 0 ] || sleep 2
     failed=
     for id in $left; do
-      # One that was run with --rm went with the engine.
+      # A container started with --rm was deleted when Docker stopped.
       said=$(own_docker start "$id" 2>&1) || [ "${'$'}{said#*No such container}" != "$said" ] || failed="$failed $id"
     done
     left=$failed; tries=$((tries+1))
@@ -72,16 +72,16 @@ wake_now() {
 }
 `
 
-/** Files of its own folder that hold keys: gone when it has failed. */
+/** These files in the working directory contain keys, and are deleted if the job fails. */
 const secrets = 'swarm new archive new.key old.key tried'
 
 /**
- * Run as `sh work run DIR`; `sh work rescue DIR` does what is left of it after it was killed. `sh work wake DIR` is its own.
- * Its status lines: `stopping`, `changing`, `starting`, `trying` during a trial, `started` and what `after` says, or
- * `failed REASON` once the engine runs again, `down REASON` where it does not start.
+ * Run as `sh work run DIR`. `rescue` cleans up after a killed job, and `wake` is used internally.
+ * The status is `stopping`, `changing`, `starting`, `trying` (during a trial), `started` or a value set by `after`.
+ * On failure, it is `failed REASON` once Docker is running again, or `down REASON` if Docker does not start.
  *
- * A file named `down` means that the machine is not as it should be yet: whoever finds it without a job that lives calls for
- * the rescue. A trial is decided by who gets to rename its file: to `kept`, or to `undone`.
+ * The `down` file exists until the node is back to normal. If it exists without a running job, call `rescue`.
+ * A trial is decided atomically by renaming the `trial` file to either `kept` or `undone`.
  */
 export const jobScript = ({ rootDir, service, change, undo, after, trial }: Job): string => String.raw`
 dir=$2; root=${shellQuote(rootDir)}
@@ -132,45 +132,45 @@ stays() { rm -f "$dir/down"; unlock; say started; }
 give_up() {
   reason=$1
   if [ -e "$dir/trial" ]; then
-    # What was to be reached may have been reached by somebody else meanwhile, and is not taken from them.
+    # If someone else has made this node the leader in the meantime, keep the change.
     asked || ! leads || mv "$dir/trial" "$dir/kept" 2>/dev/null
     mv "$dir/trial" "$dir/undone" 2>/dev/null
   fi
   if [ -e "$dir/kept" ]; then stays; : >"$dir/finished"; rm -f "$dir/busy"; return; fi
   if [ -e "$dir/down" ]; then
     if [ -e "$dir/changing" ]; then
-      ${undo === ':' ? '' : '! is_engine "$(find_engine)" || stop_engine || stop_engine # it runs during a trial, and after a restart of the machine'}
+      ${undo === ':' ? '' : '! is_engine "$(find_engine)" || stop_engine || stop_engine # Docker is running during a trial and after a reboot'}
       undo
     fi
     if start_engine; then rm -f "$dir/down"; fi
   fi
   unlock
   rm -rf ${secrets}
-  # Last: whoever reads it may delete the folder.
+  # Report the status last, because the reader may then delete the directory.
   if [ -e "$dir/down" ]; then say "down $reason"; else say "failed $reason"; fi
   rm -f "$dir/busy"
 }
 if [ "$1" = wake ]; then wake_now; exit; fi
 if [ "$1" = rescue ]; then
   reason=$(sed -n 's/^down //p' "$dir/status" 2>/dev/null)
-  give_up "${'$'}{reason:-it was killed on the machine}"; exit
+  give_up "${'$'}{reason:-the job was killed}"; exit
 fi
 
-reason='it ended by itself'
+reason='the job exited unexpectedly'
 trap 'code=$?; trap "" HUP INT TERM; trap - EXIT; [ -e "$dir/finished" ] || give_up "$reason"; exit $code' EXIT
 trap '' HUP
-trap 'reason="it was ended on the machine"; exit 1' INT TERM
+trap 'reason="the job was terminated"; exit 1' INT TERM
 fail() { reason=$1; exit 1; }
 
 if ! mkdir "$root/swarmdeck.lock" 2>/dev/null; then
-  lives "$(cat "$root/swarmdeck.lock/who" 2>/dev/null)" && fail 'another backup or restore works there'
-  rm -rf "$root/swarmdeck.lock"; mkdir "$root/swarmdeck.lock" || fail 'its folder cannot be written'
+  lives "$(cat "$root/swarmdeck.lock/who" 2>/dev/null)" && fail 'another backup or restore is in progress'
+  rm -rf "$root/swarmdeck.lock"; mkdir "$root/swarmdeck.lock" || fail 'the Docker data directory is not writable'
 fi
 who $$ >"$root/swarmdeck.lock/who"; : >"$dir/locked"
 asked && fail stopped
 : >"$dir/down"
 say stopping
-stop_engine || fail 'the engine could not be stopped'
+stop_engine || fail 'Docker could not be stopped'
 asked && fail stopped
 : >"$dir/changing"
 say changing
@@ -185,25 +185,25 @@ wait $work
 asked && fail stopped
 say starting
 ${trial === undefined ? '' : ': >"$dir/trial"'}
-start_engine || fail 'the engine did not start'
+start_engine || fail 'Docker did not start'
 ${trial === undefined ? '' : onTrial(trial)}
 stays
-after || fail 'what comes after failed'
+after || fail 'the final step failed'
 : >"$dir/finished"
 rm -f "$dir/busy"
 `
 
-/** The lock is held meanwhile: what another job did would be undone with the rest. */
+/** The lock is held during the trial, because a rollback would also undo another job's changes. */
 const onTrial = (seconds: number): string => String.raw`
 say trying
 waited=0
-while sleep 1; [ ! -e "$dir/kept" ]; do # not at once: an engine cannot be stopped in the moment it is started
+while sleep 1; [ ! -e "$dir/kept" ]; do # sleep first, because Docker cannot be stopped while it is starting
   asked && fail stopped
   waited=$((waited+1))
-  [ $waited -lt ${seconds} ] || fail 'Swarmdeck was not heard of for ${Math.round(seconds / 60)} minutes'
+  [ $waited -lt ${seconds} ] || fail 'Swarmdeck did not confirm the change within ${Math.round(seconds / 60)} minutes'
 done`
 
-/** Waits for the job and does what is left of it, should it be killed. Run as `sh guard DIR`. */
+/** Supervises the job and cleans up if it is killed. Run as `sh guard DIR`. */
 export const guardScript = String.raw`
 ${lives}
 dir=$1
@@ -217,7 +217,7 @@ while kill -0 $work 2>/dev/null; do wait $work; done
 [ ! -e "$dir/down" ] || sh "$dir/work" rescue "$dir" </dev/null >>"$dir/log" 2>&1
 `
 
-/** Deletes the folder once nobody asked for it for a quarter of an hour: it may hold keys. Run as `sh keeper DIR`. */
+/** Deletes the working directory after 15 idle minutes, because it may contain keys. Run as `sh keeper DIR`. */
 export const keeperScript = String.raw`
 ${lives}
 dir=$1; idle=0
@@ -230,7 +230,7 @@ done
 rm -rf "$dir"
 `
 
-/** Starts a script of the folder so that it outlives the login; systemd would end it with the session. */
+/** Starts a script so that it outlives the SSH session. Otherwise, systemd would kill it at logout. */
 export const detach = String.raw`
 detach() {
   if [ -d /run/systemd/system ] && command -v systemd-run >/dev/null 2>&1 &&

@@ -1,4 +1,4 @@
-// A change that the machine undoes by itself, unless it is told to keep it: whoever began it may have ended meanwhile.
+// During a trial, the node rolls a change back unless it is committed, because Swarmdeck may have exited.
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { ended, playedMachine, type PlayedMachine } from '../../../../testing/cl
 import { changes } from './stateChanges.ts'
 import { keepScript } from './workplace.ts'
 
-describe('a restored state on trial', () => {
+describe('a restored state during its trial period', () => {
   let machine: PlayedMachine
   const replace = changes.replace('swarm.before')
   const wal = (): string => machine.text('swarm', 'raft', 'wal')
@@ -26,7 +26,7 @@ describe('a restored state on trial', () => {
   })
   afterEach(() => machine.close())
 
-  it('stays where the machine is told to keep it, and can still be put back', async () => {
+  it('is kept when committed and can still be rolled back', async () => {
     const guard = machine.start(replace)
     await onTrial()
     expect(machine.runs()).toBe(true)
@@ -41,21 +41,21 @@ describe('a restored state on trial', () => {
     isBack()
   })
 
-  it('is undone where nobody says anything in time, with the engine down', async () => {
+  it('is rolled back with Docker stopped if it is not committed in time', async () => {
     await machine.run({ ...replace, trial: 1 })
     expect(machine.status()).toMatchObject({
       phase: 'failed',
-      reason: expect.stringContaining('not heard of'),
+      reason: expect.stringContaining('did not confirm'),
     })
     isBack()
     expect(machine.calls().map((call) => call.split(' ')[0])).toEqual(['stop', 'start', 'stop', 'start'])
-    // A word that comes too late changes nothing.
+    // A late commit has no effect.
     machine.shell(keepScript)
     expect(machine.ask().phase).toBe('failed')
     isBack()
   })
 
-  it('stays where the machine leads a swarm by then, though nobody said so', async () => {
+  it('is kept without a commit if the node has become the leader', async () => {
     writeFileSync(join(machine.fake, 'leads'), '')
     await machine.run({ ...replace, trial: 1 })
     expect(machine.status()).toEqual({ phase: 'started' })
@@ -64,7 +64,7 @@ describe('a restored state on trial', () => {
     expect(existsSync(machine.at('swarmdeck.lock'))).toBe(false)
   })
 
-  it('is undone at once when that is asked for, even where the machine leads', async () => {
+  it('is rolled back immediately on request, even if the node is the leader', async () => {
     writeFileSync(join(machine.fake, 'leads'), '')
     const guard = machine.start(replace)
     await onTrial()
@@ -74,13 +74,13 @@ describe('a restored state on trial', () => {
     isBack()
   })
 
-  it('keeps other work away, which would be undone with it', async () => {
+  it('holds the lock, so that no other job can run', async () => {
     machine.start(replace)
     await onTrial()
     expect(existsSync(machine.at('swarmdeck.lock', 'who'))).toBe(true)
   })
 
-  it('is undone where the job is killed', async () => {
+  it('is rolled back if the job is killed', async () => {
     const guard = machine.start(replace)
     await onTrial()
     process.kill(Number(machine.workerId()), 'SIGKILL')
@@ -89,7 +89,7 @@ describe('a restored state on trial', () => {
     isBack()
   })
 
-  it('that was told to stay is not undone by a machine that lost its power in that moment', async () => {
+  it('is kept if the node loses power right after the commit', async () => {
     const guard = machine.start(replace)
     await onTrial()
     const worker = Number(machine.workerId())
@@ -104,7 +104,7 @@ describe('a restored state on trial', () => {
   })
 })
 
-describe('a key that lies open on trial', () => {
+describe('a decrypted key during its trial period', () => {
   let machine: PlayedMachine
   const key = (): string => machine.text('swarm', 'certificates', 'swarm-node.key')
   beforeEach(() => {
@@ -113,13 +113,13 @@ describe('a key that lies open on trial', () => {
   })
   afterEach(() => machine.close())
 
-  it('is locked again where nobody says anything in time', async () => {
+  it('is encrypted again if it is not committed in time', async () => {
     await machine.run({ ...changes.ready({ locked: true, outside: false }), trial: 1 })
     expect(key()).toBe('locked')
     expect(readdirSync(machine.dir).filter((name) => name.includes('key'))).toEqual([])
   })
 
-  it('is left as it is where swarm has locked it meanwhile, with newer keys in it', async () => {
+  it('is not overwritten if Swarm has already encrypted it with newer keys', async () => {
     const newer = 'Proc-Type: 4,ENCRYPTED'
     const file = machine.at('swarm', 'certificates', 'swarm-node.key')
     const guard = machine.start(changes.ready({ locked: true, outside: false }))

@@ -27,7 +27,7 @@ const certificate = join(import.meta.dirname, '../../../../testing/data/raft', '
 const saved =
   '{"LocalAddr":"","ListenAddr":"0.0.0.0:2377","AdvertiseAddr":"10.0.0.11:2377","DataPathAddr":""}'
 
-describe.each(shells)('looking at a machine with %s', { timeout: 30_000 }, (shell) => {
+describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) => {
   let root = ''
   const look = async () => lookAt(await breakingShell(shell).shell(signal), root, signal)
   beforeEach(() => {
@@ -36,7 +36,7 @@ describe.each(shells)('looking at a machine with %s', { timeout: 30_000 }, (shel
   })
   afterEach(() => rmSync(join(root, '..'), { recursive: true, force: true }))
 
-  it('finds the state of a manager, its size, its addresses and whether its key is locked', async () => {
+  it('reports the state size, addresses and key encryption of a manager', async () => {
     for (const folder of ['raft', 'certificates']) mkdirSync(join(root, 'swarm', folder), { recursive: true })
     writeFileSync(join(root, 'swarm', 'raft', 'wal'), Buffer.alloc(300_000, 1))
     copyFileSync(certificate, join(root, 'swarm', 'certificates', 'swarm-node.crt'))
@@ -58,12 +58,12 @@ describe.each(shells)('looking at a machine with %s', { timeout: 30_000 }, (shel
     expect(machine.freeBytes).toBeGreaterThan(0)
   })
 
-  it('finds nothing where there is no swarm, nor in the empty folder that every engine makes', async () => {
+  it('does not mistake an empty swarm folder for swarm state', async () => {
     mkdirSync(join(root, 'swarm'))
     expect(await look()).toMatchObject({ member: false, locked: false, stateBytes: null, saved: null })
   })
 
-  it('deletes what a job left that died long ago, and nothing else', async () => {
+  it('deletes only stale working directories', async () => {
     const old = new Date(Date.now() - 5 * 3600_000)
     for (const name of ['swarmdeck-aaaaaa', 'swarmdeck-bbbbbb', 'swarmdeck-cccccc', 'volumes']) {
       mkdirSync(join(root, name))
@@ -81,7 +81,7 @@ describe.each(shells)('looking at a machine with %s', { timeout: 30_000 }, (shel
   })
 
   it.each([
-    ['the look', lookScript('/var/lib/docker')],
+    ['the inspection', lookScript('/var/lib/docker')],
     ['the guard', guardScript],
     ['the keeper', keeperScript],
     ...(['nothing', 'copy', 'unready'] as const).map((name) => [
@@ -101,16 +101,16 @@ describe.each(shells)('looking at a machine with %s', { timeout: 30_000 }, (shel
       jobScript({ rootDir: '/d', service: { kind: 'openrc' }, ...changes.replace('swarm.before') }),
     ],
     ['putBack', jobScript({ rootDir: '/d', service: { kind: 'initd' }, ...changes.putBack('swarm.before') })],
-  ])('reads the script of %s', (_, script) => {
+  ])('has valid syntax in the script for %s', (_, script) => {
     const [program = 'sh', ...flags] = shell.split(' ')
     execFileSync(program, [...flags, '-n'], { input: script })
   })
 })
 
-describe('what was found on a machine', () => {
+describe('inspection results', () => {
   const found = (said: string) => readLook('/var/lib/docker', said)
 
-  it('has an expired certificate by its own clock, whatever the time is here', () => {
+  it('checks certificate expiry against the clock of the node', () => {
     const pem = readFileSync(certificate, 'utf8').replaceAll('\n', '|')
     const at = (date: string): boolean =>
       found(`member yes\ncertificate ${pem}\nclock ${Date.parse(date) / 1000}\n`).expired
@@ -118,7 +118,7 @@ describe('what was found on a machine', () => {
     expect(found('member yes\ncertificate x|\nclock 1\n').expired).toBe(false)
   })
 
-  it('is how its engine is stopped: sockets first, and started: the same way', () => {
+  it('builds service commands with sockets first', () => {
     const machine = found('service systemd\nunit snap.docker.dockerd.service\nunit docker.socket\n')
     const service = stoppable(machine, 'node1')
     expect(serviceCommand(service, 'stop')).toBe('systemctl stop docker.socket snap.docker.dockerd.service')
@@ -128,18 +128,20 @@ describe('what was found on a machine', () => {
     expect(serviceCommand(stoppable(found('service sysv'), 'node1'), 'stop')).toBe('service docker stop')
   })
 
-  it('keeps it from being touched where nobody knows how its engine is started, or a tool is missing', () => {
-    expect(() => stoppable(found(''), 'node1')).toThrow('How the engine of node1 is stopped')
+  it('rejects a node with an unknown init system or missing tools', () => {
+    expect(() => stoppable(found(''), 'node1')).toThrow(
+      'cannot determine how to stop and start Docker on node1',
+    )
     expect(() => stoppable(found('service sysv\nmissing tar\nmissing gzip'), 'node1')).toThrow('tar, gzip')
   })
 
-  it('says that the disk is full before anything is begun', () => {
-    expect(() => roomFor(found('free 1024'), 2_000_000, 'node1')).toThrow('1 MiB free; 2 MiB are needed')
+  it('rejects a node without enough disk space', () => {
+    expect(() => roomFor(found('free 1024'), 2_000_000, 'node1')).toThrow('1 MiB free, but 2 MiB is needed')
     expect(() => roomFor(found('free 2048'), 2_000_000, 'node1')).not.toThrow()
     expect(() => roomFor(found(''), 2_000_000, 'node1')).not.toThrow()
   })
 
-  it('names the address of the default route first, and each once', () => {
+  it('lists the default route address first and removes duplicates', () => {
     expect(found('address 10.0.0.11\naddress 192.168.1.2\naddress 10.0.0.11').addresses).toEqual([
       '10.0.0.11',
       '192.168.1.2',

@@ -1,4 +1,4 @@
-// A machine as far as it matters for stopping its engine and working on its Raft state.
+// Collects the facts needed to stop Docker on a node and change its Raft state.
 import { X509Certificate } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Shell } from '../../../core/hosts/host.ts'
@@ -7,33 +7,31 @@ import { lookScript } from './lookScript.ts'
 import { savedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
 
 export interface RaftMachine {
-  /** DockerRootDir. */
+  /** Docker's data directory (DockerRootDir). */
   readonly rootDir: string
-  /** Null where nothing known starts its engine. */
+  /** Null if the init system is not recognized. */
   readonly service: EngineService | null
-  /** What is needed there and is not. */
   readonly missing: readonly string[]
-  /** Of the file system that holds `rootDir`; null where df does not say. */
+  /** Free space on the file system of `rootDir`. Null if `df` fails. */
   readonly freeBytes: number | null
-  /** Of the Raft state and the certificates; null where the machine is no manager. */
+  /** The size of the Raft state and certificates. Null unless the node is a manager. */
   readonly stateBytes: number | null
-  /** Whether there is a folder of a swarm, a worker's too. */
+  /** True if the node has swarm state on disk, as a manager or worker. */
   readonly member: boolean
-  /** Whether the node's key is locked with the unlock key (autolock). */
+  /** True if the node key is encrypted with the unlock key (autolock). */
   readonly locked: boolean
-  /** Whether it is a manager whose certificate has expired: its engine does not take it into its swarm again. */
+  /** True for a manager whose certificate has expired, which prevents it from rejoining. */
   readonly expired: boolean
   readonly saved: SavedAddresses | null
-  /** Global ones, that of the default route first. */
+  /** Global addresses, starting with that of the default route. */
   readonly addresses: readonly string[]
 }
 
-/** As root. @throws AppError `host.rootNeeded`, `host.commandFailed`, `link.lost` */
+/** Runs as root. Throws `host.rootNeeded`, `host.commandFailed` or `link.lost`. */
 export async function lookAt(shell: Shell, rootDir: string, signal: AbortSignal): Promise<RaftMachine> {
   return readLook(rootDir, await shell.must(lookScript(rootDir), { signal, asRoot: true }))
 }
 
-/** @param said what the script printed */
 export function readLook(rootDir: string, said: string): RaftMachine {
   const lines = said.split('\n').map((line) => {
     const at = line.indexOf(' ')
@@ -60,7 +58,7 @@ export function readLook(rootDir: string, said: string): RaftMachine {
   }
 }
 
-/** @param pem of a node; false where it is no manager's @param clock of its machine, by which its engine goes; Unix seconds */
+/** Always false for a worker certificate. `clock` is the node's time in Unix seconds, which is what Docker uses. */
 export function isExpired(pem: string, clock: number): boolean {
   try {
     const { subject, validTo } = new X509Certificate(pem)
@@ -83,28 +81,36 @@ function serviceOf(kind: string | undefined, units: readonly string[]): EngineSe
   }
 }
 
-/** How the engine there is stopped. @throws AppError `engine.failed` where that, or a tool, is missing */
+/** Throws `engine.failed` if the init system is unknown or a required tool is missing. */
 export function stoppable(machine: RaftMachine, name: string): EngineService {
   if (machine.service === null) {
-    throw new AppError('engine.failed', `How the engine of ${name} is stopped and started is not known.`, {
-      hint: 'Swarmdeck knows systemd, OpenRC and /etc/init.d/docker. Do it by hand with the commands shown.',
-    })
+    throw new AppError(
+      'engine.failed',
+      `Swarmdeck cannot determine how to stop and start Docker on ${name}.`,
+      {
+        hint: 'Only systemd, OpenRC and /etc/init.d/docker are supported. Run the commands shown manually.',
+      },
+    )
   }
   if (machine.missing.length > 0) {
-    throw new AppError('engine.failed', `On ${name} this is missing: ${machine.missing.join(', ')}.`, {
-      hint: 'Install it there, then try again.',
-    })
+    throw new AppError(
+      'engine.failed',
+      `Required tools are missing on ${name}: ${machine.missing.join(', ')}.`,
+      {
+        hint: 'Install them on the node, then try again.',
+      },
+    )
   }
   return machine.service
 }
 
-/** @throws AppError `engine.failed` where the disk has no room for so many bytes */
+/** Throws `engine.failed`. */
 export function roomFor({ freeBytes, rootDir }: RaftMachine, bytes: number, name: string): void {
   if (freeBytes === null || freeBytes >= bytes) return
   const mebibytes = (of: number): string => `${Math.ceil(of / 1024 / 1024)} MiB`
   throw new AppError(
     'engine.failed',
-    `The disk of ${rootDir} on ${name} has ${mebibytes(freeBytes)} free; ${mebibytes(bytes)} are needed for a while.`,
-    { hint: 'Free some space there, with docker image prune for instance.' },
+    `${rootDir} on ${name} has ${mebibytes(freeBytes)} free, but ${mebibytes(bytes)} is needed temporarily.`,
+    { hint: 'Free up disk space, for example with docker image prune.' },
   )
 }

@@ -1,24 +1,24 @@
-// The script that looks at a machine before its engine is stopped: how that is done there, what lies on its disk, which
-// addresses it has. It changes nothing but what a broken-off job left behind. One fact a line.
+// The script that reports a node's init system, swarm state and addresses, one fact per line. Its only side
+// effect is to delete stale working directories of interrupted jobs.
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 
-/** @param rootDir DockerRootDir, as in `/var/lib/docker` */
+/** @param rootDir Docker's data directory, such as `/var/lib/docker` */
 export const lookScript = (rootDir: string): string => `root=${shellQuote(rootDir)}\n${body}`
 
 /**
- * `who PID` names a process so that no later one with its number, after a restart for instance, is taken for it; `lives NAME`
- * tells whether that very one still runs.
+ * `who PID` prints the PID and start time, which identify a process even if its PID is later reused.
+ * `lives IDENTITY` checks whether that process is still running.
  */
 export const lives = String.raw`
 who() {
   facts=$(sed 's/^.*) //' "/proc/$1/stat" 2>/dev/null)
-  case $facts in ''|Z*) return 1 ;; esac # gone, or only its parent does not know yet
+  case $facts in ''|Z*) return 1 ;; esac # exited or zombie
   echo "$1 $(echo "$facts" | cut -d' ' -f20)"
 }
 lives() { [ -n "$1" ] && [ "$(who "${'$'}{1%% *}")" = "$1" ]; }
 `
 
-/** The engine of this machine, not one in a container of it: the oldest, where no pid file names it. */
+/** Finds the host's dockerd, not one in a container. Without a PID file, it picks the oldest process. */
 export const findEngine = String.raw`
 is_engine() { [ -n "$1" ] && { read -r comm <"/proc/$1/comm"; } 2>/dev/null && [ "$comm" = dockerd ]; }
 find_engine() {

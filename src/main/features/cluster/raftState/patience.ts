@@ -1,4 +1,4 @@
-// Doing something on a machine whose link may break meanwhile: it is done again once the machine can be reached.
+// Retries work on a node until the node is reachable again.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Glimpse } from '../../../core/actions/steps.ts'
 import { pause } from '../../../../shared/util/pause.ts'
@@ -6,7 +6,7 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 
 const everyMs = 1000
 
-/** What ends by itself: a link that broke, an engine that starts. */
+/** For example, a lost connection or a Docker daemon that is still starting. */
 const passes = (error: unknown): boolean =>
   error instanceof AppError &&
   error.code !== 'ssh.hostKeyChanged' &&
@@ -20,10 +20,7 @@ const passes = (error: unknown): boolean =>
       'nodeLink.otherMachine',
     ].includes(error.code))
 
-/**
- * Tries until it works. @param work must take being done again @param limitMs how long the machine may be away
- * @throws AppError what `work` throws, or the last reason once the time is over; the signal's reason
- */
+/** `work` must be idempotent. Throws a non-transient error, the last error on timeout, or the abort reason. */
 export async function* patiently<T>(
   work: (signal: AbortSignal) => Promise<T>,
   { signal, limitMs }: { readonly signal: AbortSignal; readonly limitMs: number },
@@ -37,7 +34,7 @@ export async function* patiently<T>(
       signal.throwIfAborted()
       if (!passes(error) || Date.now() > deadline) throw error
       const because = errorMessage(error)
-      const detail = `Waiting for the machine: ${because}`
+      const detail = `Waiting for the node: ${because}`
       yield away === because ? { detail } : { detail, log: [detail] }
       away = because
     }

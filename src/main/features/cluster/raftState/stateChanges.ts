@@ -1,4 +1,4 @@
-// What is done to a manager's state while its engine is down, and how it is taken back: parts of the script in jobScript.ts.
+// Script fragments for jobScript.ts that change a manager's state and roll it back.
 import { trialSeconds } from './jobScript.ts'
 
 const openKey = String.raw`
@@ -8,15 +8,15 @@ const openKey = String.raw`
   rm -f "$dir/new.key"
   ! command -v restorecon >/dev/null 2>&1 || restorecon "$key" || :`
 
-/** An engine is in a swarm where it finds this file. */
+/** Docker rejoins its swarm at startup only if this file exists. */
 const stepOutside = String.raw`
   mv -f "$root/swarm/docker-state.json" "$dir/docker-state.json" || return 1`
 
-/** The changes that are made while an engine is down. All names are within the two folders. */
+/** All paths stay within `$root` and `$dir`. */
 export const changes = {
-  /** The engine is started again, and what ran beside the swarm with it. */
+  /** Only restarts Docker and its standalone containers. */
   nothing: { change: ':', undo: ':', after: ':' },
-  /** Copies the state; archiving it can wait until the engine runs again. */
+  /** Archives the copy after Docker restarts, to keep the downtime short. */
   copy: {
     change: 'cp -a "$root/swarm" "$dir/swarm"',
     undo: ':',
@@ -29,7 +29,7 @@ export const changes = {
   sum=$(checksum "$dir/archive") || return 1
   say "packed $sum $(wc -c <"$dir/archive" | tr -d ' ')"`,
   },
-  /** Puts `new/swarm` in the place of the present state, which is kept under another name. An empty folder is none. */
+  /** Replaces the state with `new/swarm` and renames the old one. An empty folder counts as no state. */
   replace: (keptAs: string) => ({
     change: String.raw`
   [ ! -e "$root/${keptAs}" ] || return 1
@@ -41,11 +41,11 @@ export const changes = {
     after: ':',
     trial: trialSeconds,
   }),
-  /** Takes `replace` back; in the same folder. */
+  /** Reverts `replace`. Must run in the same working directory. */
   putBack: (keptAs: string) => ({ change: backAgain(keptAs), undo: ':', after: 'rm -rf "$dir/tried"' }),
   /**
-   * What a manager needs that cannot begin a new cluster as it is. `locked`: `new.key` in the place of its key. `outside`: its
-   * engine starts in no swarm, with all it knew still there.
+   * Prepares a manager for a forced new cluster. `locked` replaces its node key with `new.key`. `outside` starts
+   * Docker outside the swarm, with the Raft state still on disk.
    */
   ready: ({ locked, outside }: { readonly locked: boolean; readonly outside: boolean }) => ({
     change: `${outside ? stepOutside : ''}${locked ? openKey : ''}`,
@@ -53,11 +53,11 @@ export const changes = {
     after: ':',
     trial: trialSeconds,
   }),
-  /** Takes `ready` back; in the same folder. */
+  /** Reverts `ready`. Must run in the same working directory. */
   unready: { change: asBefore(), undo: ':', after: ':' },
 } as const
 
-/** However far `replace` got; a second time it does nothing. */
+/** Idempotent, and safe after a partial `replace`. */
 function backAgain(keptAs: string): string {
   return String.raw`
   if [ -d "$root/${keptAs}" ]; then
@@ -69,12 +69,12 @@ function backAgain(keptAs: string): string {
   rm -f "$dir/fresh"`
 }
 
-/** However far `ready` got. */
+/** Safe after a partial `ready`. */
 function asBefore(): string {
   return String.raw`
   [ ! -e "$dir/docker-state.json" ] || mv -f "$dir/docker-state.json" "$root/swarm/docker-state.json" || return 1
   key="$root/swarm/certificates/swarm-node.key"
-  # Where swarm has locked it again meanwhile, the file holds newer keys of the Raft log too.
+  # If Swarm has encrypted the key again, the file also contains newer Raft keys, so keep it.
   ! grep -q ENCRYPTED "$key" 2>/dev/null || return 0
   [ ! -s "$dir/old.key" ] || { cp -p "$dir/old.key" "$dir/old.file" && mv -f "$dir/old.file" "$key"; }`
 }

@@ -20,7 +20,7 @@ async function spoken(from: AsyncGenerator<Glimpse, unknown>): Promise<string[]>
   return said
 }
 
-describe('an archive on its way', () => {
+describe('archive transfers', () => {
   let root = ''
   let link: BreakingShell
   let place: Workplace
@@ -39,40 +39,43 @@ describe('an archive on its way', () => {
     return Buffer.concat(pieces)
   }
 
-  it('lies in a folder that only root reads', () => {
+  it('uses a private working directory', () => {
     expect(place.dir.startsWith(`${root}/swarmdeck-`)).toBe(true)
     expect(statSync(place.dir).mode & 0o777).toBe(0o700)
   })
 
-  it('arrives here whole', async () => {
+  it('downloads the whole archive', async () => {
     writeFileSync(join(place.dir, 'archive'), content)
     expect((await fetchedWhole()).equals(content)).toBe(true)
   })
 
-  it.each([0, 1, 1024 * 1024, 5_000_001])('goes on after %i bytes where the link broke', async (bytes) => {
-    writeFileSync(join(place.dir, 'archive'), content)
-    link.breakNext(1, bytes)
-    expect((await fetchedWhole()).equals(content)).toBe(true)
-  })
+  it.each([0, 1, 1024 * 1024, 5_000_001])(
+    'resumes a download that was interrupted after %i bytes',
+    async (bytes) => {
+      writeFileSync(join(place.dir, 'archive'), content)
+      link.breakNext(1, bytes)
+      expect((await fetchedWhole()).equals(content)).toBe(true)
+    },
+  )
 
-  it('is refused after its last byte where one of them is another', async () => {
+  it('rejects a corrupted download', async () => {
     const changed = Buffer.from(content)
     changed[100] = (changed[100] ?? 0) ^ 1
     writeFileSync(join(place.dir, 'archive'), changed)
     await expect(fetchedWhole()).rejects.toMatchObject({ code: 'backup.damaged' })
   })
 
-  it('is refused where it is shorter than was told', async () => {
+  it('rejects a truncated download', async () => {
     writeFileSync(join(place.dir, 'archive'), content.subarray(0, 1000))
     await expect(fetchedWhole()).rejects.toMatchObject({ code: 'backup.damaged' })
   })
 
-  it('is not waited for where the file is gone', async () => {
+  it('fails immediately if the file is missing', async () => {
     rmSync(place.dir, { recursive: true })
     await expect(fetchedWhole()).rejects.toMatchObject({ code: 'host.commandFailed' })
   })
 
-  it('ends with the user’s stop', async () => {
+  it('stops when the user cancels', async () => {
     writeFileSync(join(place.dir, 'archive'), content)
     const stop = new AbortController()
     const counter = { done: 0, waiting: '' }
@@ -91,27 +94,27 @@ describe('an archive on its way', () => {
     for (let at = 0; at < content.length; at += 1_000_000) yield content.subarray(at, at + 1_000_000)
   }
 
-  it('arrives there whole, under its name only when it is, and says how far it is', async () => {
+  it('uploads atomically and reports progress', async () => {
     const said = await spoken(sent(place, 'archive', archive, read, limits))
     expect(readFileSync(join(place.dir, 'archive')).equals(content)).toBe(true)
     expect(readdirSync(place.dir)).not.toContain('archive.part')
     expect(said[0]).toBe('Sent 0 B of 18 MiB')
   })
 
-  it('is sent again from its beginning where the link broke', async () => {
+  it('restarts an upload after a lost connection', async () => {
     link.breakNext(1)
     await spoken(sent(place, 'archive', archive, read, limits))
     expect(readFileSync(join(place.dir, 'archive')).equals(content)).toBe(true)
   })
 
-  it('is refused there where its checksum is another', async () => {
+  it('rejects an upload with the wrong checksum', async () => {
     const other = { ...archive, sha256: sha256.replace(/^./, (first) => (first === '0' ? '1' : '0')) }
     await expect(spoken(sent(place, 'archive', other, read, limits))).rejects.toMatchObject({
       code: 'backup.damaged',
     })
   })
 
-  it('ends with what its source throws', async () => {
+  it('rethrows errors from the upload source', async () => {
     async function* damaged(): AsyncGenerator<Uint8Array> {
       yield content.subarray(0, 10)
       throw new Error('the file changed')

@@ -1,4 +1,4 @@
-// An archive on its way between a machine and here: checked on both sides, and taken up again after a loss of the link.
+// Uploads and downloads archives with checksum verification, and recovers from lost connections.
 import { createHash } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import { preciseBytes } from '../../../../shared/text/units.ts'
@@ -8,7 +8,7 @@ import type { Workplace } from './workplace.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 const blockBytes = 1024 * 1024
-/** So much is asked for at once; what was lost with the link is at most that. */
+/** Limits how much data is lost when the connection drops. */
 const pieceBlocks = 16
 const lookEveryMs = 500
 
@@ -18,17 +18,16 @@ export interface Archive {
   readonly sha256: string
 }
 
-/** What is told while bytes are on their way. */
 export interface Counter {
   done: number
-  /** Why they do not move; empty while they do. */
+  /** The reason for a stalled transfer. Empty while data is flowing. */
   waiting: string
 }
 
 /**
- * The bytes of a file in a workplace. Where the link breaks it goes on from there.
- * @param limitMs how long the machine may be away
- * @throws AppError `backup.damaged` after the last byte where the checksum is another one
+ * Resumes at the current offset after a lost connection.
+ * Throws `backup.damaged` after the last byte if the checksum does not match.
+ * @param limitMs how long the node may be unreachable
  */
 export async function* fetched(
   place: Workplace,
@@ -54,7 +53,7 @@ export async function* fetched(
         hash.update(fresh)
         yield fresh
       }
-      if (counter.done === before) throw damaged('it is shorter there than it was')
+      if (counter.done === before) throw damaged('the file on the node is shorter than expected')
     } catch (error) {
       signal.throwIfAborted()
       if (!isAway(error) || Date.now() - lastMoved > limitMs) throw error
@@ -62,12 +61,12 @@ export async function* fetched(
       await pause(1000, signal)
     }
   }
-  if (counter.done !== bytes || hash.digest('hex') !== sha256) throw damaged('its checksum differs')
+  if (counter.done !== bytes || hash.digest('hex') !== sha256) throw damaged('its checksum does not match')
 }
 
 const damaged = (why: string): AppError =>
-  new AppError('backup.damaged', `The copy did not arrive as it was sent: ${why}.`, {
-    hint: 'Nothing was kept of it. Make the backup again.',
+  new AppError('backup.damaged', `The downloaded backup is damaged: ${why}.`, {
+    hint: 'It was discarded. Run the backup again.',
   })
 
 const isAway = (error: unknown): error is AppError =>
@@ -77,7 +76,6 @@ const isAway = (error: unknown): error is AppError =>
     error.code === 'cancelled' ||
     error.code.startsWith('ssh.'))
 
-/** Says every half second how far it is, until `work` has ended. */
 export async function* whileMoving<T>(
   work: Promise<T>,
   { counter, total, verb }: { counter: Counter; total: number; verb: string },
@@ -94,9 +92,8 @@ export async function* whileMoving<T>(
 }
 
 /**
- * Sends an archive into a workplace; from its beginning again where the link broke.
- * @param read its bytes, anew each time
- * @throws AppError `backup.damaged` where another checksum is told there
+ * Restarts from the beginning after a lost connection. Throws `backup.damaged` on a checksum mismatch.
+ * @param read called again for each attempt
  */
 export async function* sent(
   place: Workplace,
@@ -117,17 +114,13 @@ export async function* sent(
   const moved = whileMoving(last(sending, counter), { counter, total: bytes, verb: 'Sent' }, signal)
   const told = yield* moved
   if (told !== sha256) {
-    throw new AppError(
-      'backup.damaged',
-      'The backup did not arrive as it was sent: its checksum differs there.',
-      {
-        hint: 'Nothing was changed on the machine. Try again.',
-      },
-    )
+    throw new AppError('backup.damaged', 'The uploaded backup is damaged: its checksum does not match.', {
+      hint: 'Nothing was changed on the node. Try again.',
+    })
   }
 }
 
-/** What a generator returns; what it says on the way becomes the reason to wait. */
+/** Returns the generator's result, and records its progress messages as the reason for waiting. */
 async function last<T>(from: AsyncGenerator<Glimpse, T>, counter: Counter): Promise<T> {
   for (;;) {
     const next = await from.next()

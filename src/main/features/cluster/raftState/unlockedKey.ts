@@ -1,6 +1,6 @@
-// A manager's private key as swarm keeps it under autolock, opened with the unlock key. The file holds the key of the Raft
-// log too, in a header. An engine cannot begin a new cluster while its key is locked (moby/moby#36852), and unlocking it
-// needs the very quorum that is lost: so the file is opened while the engine is down.
+// Decrypts the key file of an autolocked manager, including the Raft key in its header. Docker cannot force a new
+// cluster while the key is encrypted (moby/moby#36852), and unlocking normally needs the quorum that was lost. The
+// file is therefore decrypted while Docker is stopped.
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import nacl from 'tweetnacl'
 import { AppError } from '../../../../shared/errors.ts'
@@ -13,27 +13,26 @@ interface Pem {
 }
 
 const wordsOfKey = /^SWMKEY-1-([A-Za-z0-9+/]{43})=*$/
-/** What holds a key of the Raft log, sealed like the node's own. */
+/** PEM headers that contain a Raft key, encrypted with the same unlock key. */
 const raftKeys = ['raft-dek', 'raft-dek-pending']
 
-/** Whether `certificates/swarm-node.key` is locked. */
+/** Whether `certificates/swarm-node.key` is encrypted. */
 export function isLocked(text: string): boolean {
   const { type, headers } = readPem(text)
   return type.startsWith('ENCRYPTED') || (headers.get('Proc-Type') ?? '').includes('ENCRYPTED')
 }
 
 /**
- * The file as it is without autolock. An engine that leads the swarm again locks it by itself.
- * @param text `certificates/swarm-node.key`
- * @param unlockKey as in `SWMKEY-1-…`
- * @throws AppError `swarm.unlockKeyWrong`, `engine.failed` where the file is none that is known
+ * Returns the file as it would be without autolock. Docker encrypts it again once the node is the leader.
+ * Throws `swarm.unlockKeyWrong`, or `engine.failed` for an unknown format.
+ * @param text the contents of `certificates/swarm-node.key`
  */
 export function unlockedKey(text: string, unlockKey: string): string {
   if (!isLocked(text)) return text
   const secret = secretOf(unlockKey)
   const { headers, type, body } = readPem(text)
   const der = nodeKey({ headers, type, body }, secret).export({ type: 'pkcs8', format: 'der' })
-  // Any version of a lock is newer than this one.
+  // Version 0 is older than any real version, so Swarm encrypts the key again.
   const open = [['kek-version', '0']]
   for (const [name, value] of headers) {
     if (raftKeys.includes(name)) open.push([name, openRecord(value, secret)])
@@ -43,12 +42,12 @@ export function unlockedKey(text: string, unlockKey: string): string {
 }
 
 const wrong = (): AppError =>
-  new AppError('swarm.unlockKeyWrong', 'This unlock key does not open the key of that manager.', {
-    hint: 'Use the unlock key of the time of the backup; it may have been rotated since.',
+  new AppError('swarm.unlockKeyWrong', 'This unlock key does not match the manager’s node key.', {
+    hint: 'Use the unlock key that was current when the backup was made. It may have been rotated since.',
     field: 'key',
   })
 const notUnderstood = (): AppError =>
-  new AppError('engine.failed', 'The key file of this manager is not understood.')
+  new AppError('engine.failed', 'The manager’s key file has an unrecognized format.')
 
 function secretOf(unlockKey: string): Buffer {
   const found = wordsOfKey.exec(unlockKey.trim())?.[1]
@@ -57,17 +56,17 @@ function secretOf(unlockKey: string): Buffer {
 }
 
 function nodeKey({ type, headers, body }: Pem, passphrase: Buffer): KeyObject {
-  // Old engines encrypt as OpenSSL did; those two headers are part of that.
+  // Older Docker versions use legacy OpenSSL PEM encryption, which needs these two headers.
   const own = [...headers].filter(([name]) => name === 'Proc-Type' || name === 'DEK-Info')
   try {
     return createPrivateKey({ key: writePem({ type, headers: new Map(own), body }), passphrase })
   } catch {
-    // What OpenSSL says may quote the file.
+    // Drop the OpenSSL error, because it may quote the key file.
     throw wrong()
   }
 }
 
-/** A record of swarmkit's encryption: which way, the data, the nonce. */
+/** Algorithm IDs in SwarmKit's encrypted records, which consist of an algorithm, data and a nonce. */
 const algorithm = { none: 0, secretbox: 1 } as const
 
 function openRecord(value: string, secret: Buffer): string {
@@ -76,7 +75,7 @@ function openRecord(value: string, secret: Buffer): string {
   if (record.algorithm !== algorithm.secretbox) {
     throw new AppError(
       'engine.failed',
-      'This manager locks its keys in the FIPS way, which is not known here.',
+      'This manager encrypts its keys in FIPS mode, which Swarmdeck does not support.',
     )
   }
   const isWhole = record.nonce.length === nacl.secretbox.nonceLength
@@ -85,7 +84,7 @@ function openRecord(value: string, secret: Buffer): string {
   return Buffer.from([0x12, opened.length, ...opened]).toString('base64')
 }
 
-/** Protocol buffers: 1 is a number, 2 and 3 are bytes; all of them are short. */
+/** A minimal protobuf parser. Field 1 is a number, fields 2 and 3 are bytes, and every varint fits in one byte. */
 function readRecord(bytes: Buffer): { algorithm: number; data: Uint8Array; nonce: Uint8Array } {
   const record = { algorithm: 0, data: bytes.subarray(0, 0), nonce: bytes.subarray(0, 0) }
   for (let at = 0; at < bytes.length;) {

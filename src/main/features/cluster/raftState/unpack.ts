@@ -1,4 +1,4 @@
-// A backup unpacked on a machine, beside the state it will replace: looked through, and made to fit that machine.
+// Unpacks and validates a backup on a node, and adapts it to that node.
 import { createGunzip } from 'node:zlib'
 import { pipeline } from 'node:stream/promises'
 import { AppError } from '../../../../shared/errors.ts'
@@ -7,7 +7,7 @@ import { fitting, savedAddresses, type SavedAddresses } from '../../../core/stat
 import { isLocked, unlockedKey } from './unlockedKey.ts'
 import type { Workplace } from './workplace.ts'
 
-/** How many bytes an archive unpacks to. @throws AppError `backup.damaged` where it is no gzip */
+/** Throws `backup.damaged` if the data is not gzip. */
 export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
   let total = 0
   try {
@@ -22,12 +22,12 @@ export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: Ab
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof AppError) throw error
-    throw new AppError('backup.damaged', 'The backup is no archive.', { cause: error })
+    throw new AppError('backup.damaged', 'The backup is not a valid archive.', { cause: error })
   }
   return total
 }
 
-/** Unpacks `archive` of the workplace into `new`. @throws AppError `backup.damaged` where it is none of a manager's state */
+/** Unpacks `archive` into `new` in the working directory. Throws `backup.damaged` unless it is a manager's state. */
 export async function unpack(place: Workplace, signal: AbortSignal): Promise<void> {
   const said = await place.run(
     String.raw`
@@ -46,31 +46,29 @@ echo whole`,
     signal,
   )
   if (said.trim() === 'whole') return
-  throw new AppError('backup.damaged', 'The archive does not hold the Raft state of a manager.', {
+  throw new AppError('backup.damaged', 'The archive does not contain the Raft state of a manager.', {
     details: { said: said.trim() },
   })
 }
 
-/** What the unpacked state needs on its new machine. */
 export interface Fit {
-  /** Its own addresses. */
   readonly own: readonly string[]
   readonly advertise: string
-  /** Opens the node's key where it is locked; null where none is known. */
+  /** The unlock key, or null if it is unknown. */
   readonly key: string | null
 }
 
 export interface Fitted extends Pick<SavedAddresses, 'listen' | 'dataPath'> {
-  /** Its key was locked, and is open now. */
+  /** True if the node key was encrypted. It has now been decrypted. */
   readonly locked: boolean
-  /** Its certificate has expired: those of the other nodes may have, too. */
+  /** True if the certificate has expired, in which case those of the other nodes may have too. */
   readonly expired: boolean
 }
 
 /**
- * Opens the key of the unpacked state, and takes from it what would lead the engine back into its swarm: that would meet the
- * managers of today, and not take an expired certificate at all. A new cluster is forced from there.
- * @throws AppError `swarm.locked` without a key, `swarm.unlockKeyWrong`
+ * Decrypts the node key and removes docker-state.json, so that Docker starts outside the swarm, ready for a forced
+ * new cluster. Otherwise, it would contact the current managers or reject an expired certificate.
+ * Throws `input.invalid` if the key is missing, or `swarm.unlockKeyWrong`.
  */
 export async function fit(
   place: Workplace,
@@ -80,7 +78,7 @@ export async function fit(
   const text = await place.run('cat "$dir/new/swarm/docker-state.json"', signal)
   const kept = savedAddresses(text)
   if (kept === null)
-    throw new AppError('backup.damaged', 'What the engine kept of its addresses cannot be read.')
+    throw new AppError('backup.damaged', 'The node addresses in the backup could not be read.')
   const { listen, dataPath } = fitting(kept, own, advertise)
   const nodeKey = await place.run('cat "$dir/new/swarm/certificates/swarm-node.key"', signal)
   const locked = isLocked(nodeKey)
@@ -95,12 +93,16 @@ export async function fit(
 }
 
 export const keyNeeded = (): AppError =>
-  new AppError('input.invalid', 'The swarm had autolock: its unlock key of that time is needed.', {
-    field: 'key',
-    hint: 'Enter the key that docker swarm unlock-key printed.',
-  })
+  new AppError(
+    'input.invalid',
+    'This backup was made with autolock on, and requires the unlock key from that time.',
+    {
+      field: 'key',
+      hint: 'Enter the key that docker swarm unlock-key printed.',
+    },
+  )
 
-/** With the owner and rights of the file that is there. */
+/** Keeps the existing file's owner and permissions. */
 async function overwrite(place: Workplace, file: string, text: string, signal: AbortSignal): Promise<void> {
   await place.write('over', text, signal)
   await place.run(`cat "$dir/over" >"$dir/new/swarm/${file}" && rm -f "$dir/over"`, signal)

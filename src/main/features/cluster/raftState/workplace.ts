@@ -1,65 +1,64 @@
-// A private folder on a machine in which its Raft state is copied, received or changed; what happens there outlives the
-// link. It goes away by itself when nobody asks for it any more.
+// A private working directory on a node for copying, receiving and changing Raft state. Jobs in it survive a lost
+// connection. The node deletes it automatically once it is idle.
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { Shell } from '../../../core/hosts/host.ts'
 import { checksum, detach, guardScript, jobScript, keeperScript, type Job } from './jobScript.ts'
 import { lives } from './lookScript.ts'
 
-/** How the job stands, as its status line says. */
 export type JobStatus =
   | { readonly phase: 'stopping' | 'changing' | 'starting' | 'trying' | 'started' | 'packing' }
   | { readonly phase: 'packed'; readonly sha256: string; readonly bytes: number }
-  /** The engine runs again and nothing was changed. */
+  /** Docker is running again, and nothing was changed. */
   | { readonly phase: 'failed'; readonly reason: string }
-  /** It failed, and the engine does not start. */
+  /** The job failed, and Docker does not start. */
   | { readonly phase: 'down'; readonly reason: string; readonly said: string }
-  /** The folder is not there (any more). */
+  /** The working directory does not exist. */
   | { readonly phase: 'gone' }
-  /** Nothing was said yet. */
+  /** The job has not reported a status yet. */
   | { readonly phase: 'waiting' }
 
 export interface Workplace {
   readonly dir: string
-  /** Each throws what its shell throws, as in `link.lost`. */
+  /** Like all methods here, this throws shell errors such as `link.lost`. */
   write(name: string, text: string, signal: AbortSignal): Promise<void>
-  /** Starts the job. Once only for each token: the answer to a first try may have been lost. */
+  /** Starts the job at most once per token, so it is safe to retry after a lost response. */
   start(job: Job, token: string, signal: AbortSignal): Promise<void>
   status(signal: AbortSignal): Promise<JobStatus>
-  /** Asks the job to end at its next step and start the engine; a change on trial is undone. */
+  /** Asks the job to stop at its next step, roll back any uncommitted change and start Docker. */
   stop(signal: AbortSignal): Promise<void>
-  /** Ends a trial: the change stays, unless the machine has begun to undo it. */
+  /** Makes the change permanent, unless the node has already started to roll it back. */
   keep(signal: AbortSignal): Promise<void>
-  /** Deletes it. Errors: `host.commandFailed` while the engine is down, which the folder remembers. */
+  /** Throws `host.commandFailed` while the `down` marker file exists. */
   remove(signal: AbortSignal): Promise<void>
-  /** The script with `$dir` set and `checksum` defined, as root; its stdout. */
+  /** Runs a script as root, with `$dir` and `checksum` defined. Returns its stdout. */
   run(script: string, signal: AbortSignal): Promise<string>
-  /** The same as bytes. */
+  /** Like `run`, but streams stdout as bytes. */
   bytes(script: string, signal: AbortSignal): AsyncIterable<Uint8Array>
-  /** Writes a file of any size as it comes; answers its SHA-256 as told there. */
+  /** Streams a file to the node and returns the SHA-256 computed there. */
   receive(name: string, bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<string>
 }
 
-/** A job that died with its guard, in a power loss for instance, is brought to its end before its status is told. */
+/** If the job and its guard both died, for example in a power loss, this cleans up before reporting the status. */
 export const statusScript = String.raw`
 [ -d "$dir" ] || { echo gone; exit 0; }
 : >"$dir/hold"
 ${lives}
 if [ -e "$dir/busy" ] && ! lives "$(cat "$dir/busy")" && ! lives "$(cat "$dir/worker" 2>/dev/null)"; then
   if [ -e "$dir/down" ]; then sh "$dir/work" rescue "$dir" </dev/null >>"$dir/log" 2>&1
-  elif [ ! -e "$dir/finished" ]; then rm -f "$dir/busy"; echo 'failed it was ended on the machine' >"$dir/status"
+  elif [ ! -e "$dir/finished" ]; then rm -f "$dir/busy"; echo 'failed the job was terminated' >"$dir/status"
   fi
 fi
 cat "$dir/status" 2>/dev/null || echo waiting
 tail -n 5 "$dir/log" 2>/dev/null
 :`
 
-/** Both the machine and this may decide; the first to rename the file does. */
+/** This races with the node's rollback. The first to rename the file wins. */
 export const keepScript = 'mv "$dir/trial" "$dir/kept" 2>/dev/null || :'
 
 const dirForm = /^\/[^\n]*\/swarmdeck-[A-Za-z0-9]{6}$/
 
-/** Makes the folder beside the state it works on. @param shell a shell there, asked for anew each time */
+/** Creates the directory inside `rootDir`. `shell` is called for every request, so that it can reconnect. */
 export async function makeWorkplace(
   shell: (signal: AbortSignal) => Promise<Shell>,
   rootDir: string,
@@ -74,7 +73,10 @@ export async function makeWorkplace(
   )
   const dir = said.trim()
   if (!dirForm.test(dir))
-    throw new AppError('engine.failed', 'No folder could be made beside the Raft state.')
+    throw new AppError(
+      'engine.failed',
+      'A working directory could not be created in Docker’s data directory.',
+    )
   return workplaceIn(shell, dir)
 }
 
@@ -132,7 +134,7 @@ done`,
     },
     async receive(name, bytes, signal) {
       const file = `"$dir/"${shellQuote(name)}`
-      // It is not forgotten while it grows.
+      // Touch `hold` regularly, so that the directory is not deleted during a long upload.
       const said = await (
         await shell(signal)
       ).must(
@@ -146,7 +148,7 @@ cat >${file}.part && mv -f ${file}.part ${file} && checksum ${file}`,
   }
 }
 
-/** @param said the status line, and below it the end of what the job's commands printed */
+/** @param output the status line, followed by the end of the job's log */
 export function statusOf(said: string): JobStatus {
   const [line = '', ...log] = said.split('\n')
   const [phase = '', ...words] = line.trim().split(' ')
@@ -162,7 +164,7 @@ export function statusOf(said: string): JobStatus {
     case 'packed': {
       const [sha256 = '', bytes = ''] = words
       if (/^[0-9a-f]{64}$/.test(sha256) && /^\d+$/.test(bytes)) return { phase, sha256, bytes: Number(bytes) }
-      return { phase: 'failed', reason: 'its checksum could not be told' }
+      return { phase: 'failed', reason: 'the checksum could not be computed' }
     }
     case 'failed':
       return { phase, reason: words.join(' ') }

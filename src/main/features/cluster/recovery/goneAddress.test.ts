@@ -1,4 +1,3 @@
-// A manager that came back with another address, against a machine that is stood in for.
 import { afterEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
@@ -8,7 +7,7 @@ let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 const never = new AbortController().signal
 
-/** @param own the machine's address @param answers whether something answers at the advertised one */
+/** @param isPortOpen whether the advertised address responds */
 async function look(own: string, answers = false) {
   const swarm = {
     NodeID: 'n1',
@@ -29,7 +28,7 @@ async function look(own: string, answers = false) {
   return goneAddress(fake.engine, host, never)
 }
 
-it('is told with the way to renew it, and no join line is given out', async () => {
+it('reports a stale address with commands to fix it, and withholds the join command', async () => {
   const gone = await look('10.0.0.61')
   expect(gone).toEqual({
     name: 'node1',
@@ -43,6 +42,6 @@ it('is told with the way to renew it, and no join line is given out', async () =
 it.each([
   ['has the address', '10.0.0.11', false],
   ['is reached at it through a NAT', '192.168.1.5', true],
-])('is nothing where the machine %s', async (_, own, answers) => {
+])('reports nothing if the host %s', async (_, own, answers) => {
   expect(await look(own, answers)).toBeNull()
 })

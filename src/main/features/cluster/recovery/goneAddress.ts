@@ -1,5 +1,5 @@
-// A manager whose machine came back with another address (DHCP, a moved VM) goes on advertising the old one, and all nodes
-// look for it there. Its engine does not notice; its machine knows.
+// If a manager's IP address changes (DHCP, a moved VM), it keeps advertising the old one and other nodes cannot
+// reach it. Docker does not notice, so this compares the address with the host's interfaces.
 import { isIP } from 'node:net'
 import { AppError } from '../../../../shared/errors.ts'
 import type { GoneAddress } from '../../../../shared/model/swarm.ts'
@@ -10,14 +10,14 @@ import { hostOf, portOf, withHost } from '../../../core/state/savedAddresses.ts'
 import { machineAddresses } from '../../../core/hosts/machineAddresses.ts'
 import { readStanding } from '../../../core/docker/membership.ts'
 
-/** Exits with 0 where something answers. Whoever has neither of these cannot tell. */
+/** Exits with 0 if the port is open, or if neither bash nor nc is available to check. */
 const knock = (host: string, port: string): string =>
   `if command -v bash >/dev/null; then timeout 3 bash -c 'exec 3<>/dev/tcp/${host}/${port}' 2>/dev/null
   elif command -v nc >/dev/null; then nc -z -w 3 ${host} ${port} 2>/dev/null; fi`
 
 /**
- * GET /info, and the addresses of the machine itself. Null where it has the one that it advertises, where that is answered from
- * elsewhere (a public address in front of a NAT), and where its machine cannot be asked.
+ * Returns null if the host has the advertised address, if that address responds anyway (a public address with
+ * NAT), or if the host cannot be inspected.
  */
 export async function goneAddress(
   engine: Engine,
@@ -37,7 +37,6 @@ export async function goneAddress(
     : { name, old: hostOf(told), now, commands: renewal(name, now, managers.length > 1) }
 }
 
-/** @param others whether other managers can take it in again */
 const renewal = (name: string, now: string, others: boolean): string[] =>
   others
     ? [
@@ -48,15 +47,15 @@ const renewal = (name: string, now: string, others: boolean): string[] =>
       ]
     : [`# on ${name}`, forceNewCommand(now)]
 
-/** @throws AppError `swarm.oldAddress` where a join line would lead nowhere */
+/** Throws `swarm.oldAddress`, because a join command with that address could not work. */
 export function refuseGoneAddress(gone: GoneAddress | null): void {
   if (gone === null) return
   const { name, old, now, commands } = gone
   throw new AppError(
     'swarm.oldAddress',
-    `${name} still advertises the old address ${old}, which it no longer has: no machine could join there.`,
+    `${name} still advertises the old address ${old}, which it no longer has, so no node can join.`,
     {
-      hint: `Give ${name} that address again, or renew it: ${commands.filter((line) => !line.startsWith('#')).join('; ')}`,
+      hint: `Give ${name} that address again, or update the advertised address: ${commands.filter((line) => !line.startsWith('#')).join('; ')}`,
       details: { old, now },
     },
   )

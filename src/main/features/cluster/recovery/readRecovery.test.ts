@@ -37,10 +37,10 @@ const known: KnownNode[] = [1, 2, 3, 4].map((number) => ({
 }))
 const { signal } = new AbortController()
 const hostWith = (engine: Engine | AppError) => fakeHost({ engine, run: () => ({}) })
-/** What is looked at again and again offers no refused login anew. */
+/** Fails if the code calls `host`, which would retry a rejected login on every poll. */
 const unaskedOnly = (links: ReturnType<typeof fakeNodeLinks>) => ({
   ...links,
-  host: () => Promise.reject(new Error('the login would be offered each time')),
+  host: () => Promise.reject(new Error('a rejected login must not be retried')),
 })
 const read = (
   engine: Engine,
@@ -61,7 +61,7 @@ const states = ({ managers }: Awaited<ReturnType<typeof read>>): string[] =>
   managers.map(({ name, state }) => `${name} ${state}`)
 
 describe('a swarm without quorum', () => {
-  it('is told by the connected engine and by each manager’s own link', async () => {
+  it('is assessed through the connected node and each manager connection', async () => {
     const recovery = await read(await engineOf(1), {
       n2: hostWith(new AppError('docker.notRunning', 'The engine does not listen.')),
       n3: new AppError('ssh.unreachable', 'No route.'),
@@ -72,21 +72,19 @@ describe('a swarm without quorum', () => {
     expect(recovery.steps.map(({ kind }) => kind)).toEqual(['reach', 'start', 'force', 'rejoin'])
   })
 
-  it('tells a manager that refuses the login from one that is away, and offers it the login no second time', async () => {
+  it('distinguishes a rejected login from an unreachable manager, and does not retry the login', async () => {
     const refused = new AppError('ssh.authFailed', 'node2 did not accept the key.')
     const nodes = { n2: refused, n3: new AppError('ssh.unreachable', 'No route.') }
     const recovery = await read(await engineOf(1), nodes)
     expect(states(recovery)).toEqual(['node1 connected', 'node2 loginRefused', 'node3 unreachable'])
-    expect(recovery.managers[1]?.detail).toBe(
-      'Its machine answers and lets nobody in from here: node2 did not accept the key',
-    )
+    expect(recovery.managers[1]?.detail).toBe('The node rejected the login: node2 did not accept the key')
     expect(recovery.steps.map(({ title }) => title).slice(0, 2)).toEqual([
-      'Bring node3 back within reach',
-      'Get into node2',
+      'Bring node3 back online',
+      'Restore access to node2',
     ])
   })
 
-  it('tells managers that wait, that are locked, and that left', async () => {
+  it('identifies managers that are waiting, locked or no longer members', async () => {
     const recovery = await read(await engineOf(1), {
       n2: hostWith(await engineOf(2, { LocalNodeState: 'locked', NodeID: '', ControlAvailable: false })),
       n3: hostWith(
@@ -102,7 +100,7 @@ describe('a swarm without quorum', () => {
     expect(waiting.up).toBe(3)
   })
 
-  it('is told as such also while a leader that lost the others has not stepped down yet', async () => {
+  it('is detected before the old leader steps down', async () => {
     const nodes = [1, 2, 3].map((number) => ({
       ID: `n${number}`,
       Version: { Index: 1 },
@@ -127,7 +125,7 @@ describe('a swarm without quorum', () => {
     expect(recovery.steps.map(({ kind }) => kind)).toContain('force')
   })
 
-  it('sees that the others still have a leader', async () => {
+  it('detects that the other managers still have a leader', async () => {
     const recovery = await read(await engineOf(1), {
       n2: hostWith(await engineOf(2, { Error: '', Cluster: { ID: 'swarm1' } })),
       n3: hostWith(await engineOf(3, { Error: '', Cluster: { ID: 'swarm1' } })),
@@ -136,7 +134,7 @@ describe('a swarm without quorum', () => {
     expect(recovery.quorum).toBe(false)
   })
 
-  it('names another manager that sees a leader, also to one that is locked', async () => {
+  it('finds another manager with a leader, even from a locked node', async () => {
     const locked = await engineOf(1, { LocalNodeState: 'locked', NodeID: '', ControlAvailable: false })
     const asked = async (error: string): Promise<string | null> => {
       const other = await engineOf(2, { Error: error, Cluster: { ID: 'swarm1' } })
@@ -151,7 +149,7 @@ describe('a swarm without quorum', () => {
     expect(await asked(noLeader)).toBeNull()
   })
 
-  it('knows the other managers even where its own engine is locked and names none', async () => {
+  it('lists previously seen managers if the connected node is locked', async () => {
     const locked = await engineOf(1, {
       LocalNodeState: 'locked',
       NodeID: '',
@@ -163,7 +161,7 @@ describe('a swarm without quorum', () => {
     expect(recovery.up).toBe(0)
   })
 
-  it('tells an engine that takes no part from one that is down, and says where its certificate has expired', async () => {
+  it('identifies nodes that dropped out of the swarm and expired certificates', async () => {
     const off = { LocalNodeState: 'error', NodeID: '', ControlAvailable: false, RemoteManagers: null }
     const ended =
       'certificate (1 - n1) not valid after Wed, 01 Apr 2026 00:00:00 UTC, and it is currently Mon, 21 Dec 2026 08:08:12 UTC: x509: certificate has expired'
@@ -177,20 +175,20 @@ describe('a swarm without quorum', () => {
     expect(recovery.managers[0]?.detail).toContain('expired on 2026-04-01 00:00 UTC')
     expect(recovery.managers[1]?.detail).toContain('address already in use')
     expect(recovery.steps.map(({ kind }) => kind)).toEqual(['reach', 'start', 'force', 'rejoin'])
-    // Nobody had ever connected to it before.
+    // The node has never been seen on this connection.
     expect(states(await read(engine, {}, []))).toEqual(['node1 expired'])
   })
 
-  it('names a manager by its address that was never seen, and says that nobody can ask it', async () => {
+  it('shows the address of an unknown manager and reports that it has no connection', async () => {
     const recovery = await read(await engineOf(1), {}, [])
     expect(states(recovery)).toEqual(['node1 connected', '10.0.0.12 unknown', '10.0.0.13 unknown'])
     expect(recovery.managers[1]).toMatchObject({
-      detail: 'There is no link to ask it',
+      detail: 'Swarmdeck has no connection to this node',
       error: { code: 'nodeLink.none' },
     })
   })
 
-  it('is told of a machine that was thrown out of its swarm, too', async () => {
+  it('can be assessed from a node that is no longer in the swarm', async () => {
     const outside = await engineOf(4, {
       LocalNodeState: 'inactive',
       NodeID: '',
@@ -202,7 +200,7 @@ describe('a swarm without quorum', () => {
   })
 })
 
-describe('what an error on the way to a manager says', () => {
+describe('inferring manager state from a connection error', () => {
   it.each<[ErrorCode, string]>([
     ['ssh.unreachable', 'unreachable'],
     ['ssh.jumpFailed', 'unreachable'],
@@ -218,7 +216,7 @@ describe('what an error on the way to a manager says', () => {
     expect(failure(new AppError(code, 'Why.')).state).toBe(state)
   })
 
-  it('a machine that boots hangs up on every login: that is no refusal', () => {
+  it('does not treat a booting node that closes the connection as a rejected login', () => {
     const hungUp = new AppError('ssh.authFailed', 'It hung up.', { details: { undecided: true } })
     expect(failure(hungUp).state).toBe('unknown')
   })
@@ -227,7 +225,7 @@ describe('what an error on the way to a manager says', () => {
     ['locked', 'locked'],
     ['error', 'partDown'],
     ['inactive', 'otherSwarm'],
-  ])('an engine at that address that is %s, and does not say who it is: %s', (state, outlook) => {
+  ])('maps an unidentified node in state %s to %s', (state, outlook) => {
     const error = new AppError('nodeLink.otherMachine', 'Not in this swarm.', { details: { state } })
     expect(failure(error).state).toBe(outlook)
   })

@@ -1,4 +1,4 @@
-// How a swarm without quorum stands, as far as one of its engines and the links to the others tell. Needs no leader.
+// Assesses a swarm that may have lost quorum by querying each manager directly. It does not need a leader.
 import { byName } from '../../../../shared/text/byName.ts'
 import { AppError, assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
@@ -23,12 +23,12 @@ export interface RecoveryParts {
   readonly backups: Pick<ClusterTools['backups'], 'list'>
 }
 
-/** A swarm that has a leader answers at once. Milliseconds. */
+/** A swarm with a leader responds immediately. */
 const quorumMs = 8000
 
 /**
- * GET /info and /nodes of the connected engine, then each other manager over its own link, all at once.
- * @throws AppError `link.lost`, `docker.*` of the connected engine; what is wrong with the others is in the answer
+ * Queries the connected node, then all other managers in parallel. Throws `link.lost` or `docker.*` only for the
+ * connected node. Errors from other managers are part of the result.
  */
 export async function readRecovery(parts: RecoveryParts, signal: AbortSignal): Promise<Recovery> {
   const { connection, engine, nodeLinks, unlockKeys } = parts
@@ -68,8 +68,8 @@ export async function readRecovery(parts: RecoveryParts, signal: AbortSignal): P
 }
 
 /**
- * Another manager that sees a leader, by its name; null where none says so. An engine that is locked or cut off cannot tell:
- * forced alone, it would make a second swarm beside the living one.
+ * Returns the name of another manager that reports a leader, or null. A locked or partitioned node cannot know
+ * this itself, and forcing a new cluster on it would split the swarm in two.
  */
 export async function seesLeader(
   { connection, engine, nodeLinks, unlockKeys }: Omit<RecoveryParts, 'backups'>,
@@ -94,7 +94,7 @@ const outlookOnly = ({ nodeId, name, address, state, detail, error }: SeenManage
   error,
 })
 
-/** Null where nobody leads, or it is no manager. */
+/** Returns null if there is no leader or the node is not a manager. */
 async function nodesOf(
   engine: Engine,
   { manager, state, error }: Standing,
@@ -111,7 +111,7 @@ async function nodesOf(
   }
 }
 
-/** A leader that has just lost its majority goes on answering for some seconds, and knows already who is silent. */
+/** A leader that has just lost quorum keeps responding for a few seconds, but already lists who is unreachable. */
 function hasMajority(nodes: readonly SwarmNode[]): boolean {
   const managers = nodes.filter(({ manager }) => manager !== null)
   const silent = managers.filter(({ manager }) => manager?.reachability === 'unreachable').length
@@ -125,7 +125,7 @@ const hostOf = (address: string): string => address.replace(/:\d+$/, '')
 const addressOf = ({ nodeId, nodeAddress, managers }: Standing): string =>
   managers.find((each) => each.nodeId === nodeId && nodeId !== null)?.address ?? withPort(nodeAddress)
 
-/** An engine that is locked, or takes no part in its swarm, does not say which node it is, but where it is reached. */
+/** A locked or failed node reports its address but not its node ID. */
 const isSelf = (each: Known, { nodeId, nodeAddress }: Standing): boolean =>
   nodeId === null ? nodeAddress !== '' && each.address === nodeAddress : each.nodeId === nodeId
 
@@ -136,7 +136,7 @@ const managersAmong = (nodes: readonly SwarmNode[], { nodeId }: Standing): Manag
       : [{ nodeId: id, name: hostname, address: manager.address || withPort(address) }],
   )
 
-/** Those that the engine knows, and those that were seen over this connection before. */
+/** Combines the managers that Docker reports with those previously seen on this connection. */
 function lastKnown(standing: Standing, known: readonly Known[]): ManagerToAsk[] {
   const names = new Map(known.map(({ nodeId, hostname }) => [nodeId, hostname]))
   const found = new Map<string, ManagerToAsk>()
@@ -152,16 +152,15 @@ function lastKnown(standing: Standing, known: readonly Known[]): ManagerToAsk[] 
   return [...found.values()].sort((one, other) => byName(one.name, other.name))
 }
 
-/** @param seen the same node as it was last seen over this connection */
+/** @param seen the last recorded state of this node */
 function connectedAs({ state, manager, error }: Standing, seen: Known | undefined): Connected {
   if (state === 'locked') return 'locked'
   if (manager) return 'manager'
-  // Nobody may have connected to it before its swarm was switched off; its disk tells what it is once that matters.
+  // The node may never have been seen while its swarm was running. Its role is verified on disk before any change.
   const wasManager = seen?.manager ?? expiredInWords(error) !== null
   return (state === 'error' || state === 'pending') && wasManager ? 'broken' : 'outside'
 }
 
-/** @param seenAs its id when it was last seen */
 function self(
   standing: Standing,
   seenAs: string,
@@ -177,21 +176,21 @@ function self(
   }
   switch (here) {
     case 'locked':
-      return { ...facts, state: 'locked', detail: 'This connection; its engine waits for the unlock key' }
+      return { ...facts, state: 'locked', detail: 'Connected; waiting for the unlock key' }
     case 'broken':
       return { ...facts, ...partOutlook(standing.error) }
     case 'manager':
       return {
         ...facts,
         state: 'connected',
-        detail: quorum ? 'It sees a leader' : 'It answers and waits for a majority',
+        detail: quorum ? 'Running and in contact with the leader' : 'Running and waiting for quorum',
       }
     default:
       return assertNever(here)
   }
 }
 
-/** Of this swarm; of this connection where the swarm cannot be told. A folder that cannot be read keeps nothing back. */
+/** Matches by connection name if the swarm ID is unknown. An unreadable backups folder must not block recovery. */
 async function newestBackup({ backups, connection }: RecoveryParts, swarmId: string): Promise<Backup | null> {
   const all = await backups.list().catch(() => [])
   return (
@@ -201,21 +200,19 @@ async function newestBackup({ backups, connection }: RecoveryParts, swarmId: str
   )
 }
 
-// One manager, asked over its own link while nobody may lead: is its machine there, its engine, its part in the swarm.
-
 export interface ManagerToAsk {
   readonly nodeId: string
   readonly name: string
-  /** `host:2377`; empty where it is not known. */
+  /** `host:2377`, or empty if unknown. */
   readonly address: string
 }
 
-/** Several ways may be tried one after the other. Milliseconds. */
+/** Allows time to try several routes in sequence. */
 const reachMs = 15_000
-/** An engine that looks for a leader takes up to 20 s to answer; then it is up all the same. */
+/** Docker takes up to 20 s to respond while it looks for a leader, so a timeout here counts as running. */
 const answerMs = 5000
 
-/** Never throws but for the signal. */
+/** Checks a manager's host, Docker daemon and swarm state. Throws only if the signal aborts. */
 export async function askManager(
   links: Pick<NodeLinks, 'hostUnlessRefused'>,
   connectionId: string,
@@ -225,17 +222,17 @@ export async function askManager(
 ): Promise<SeenManager> {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(reachMs)])
   try {
-    // Asked again every few seconds, for as long as nobody leads.
+    // This is polled every few seconds, so do not retry a login that was rejected.
     const host = await links.hostUnlessRefused(connectionId, manager.nodeId, limit)
     const engine = await host.engine(limit)
     return { ...manager, ...(await standingIn(engine, swarmId, limit)) }
   } catch (error) {
     if (signal.aborted) throw error
     const told = limit.aborted
-      ? new AppError('timeout', `${manager.name} did not answer within ${reachMs / 1000} s.`, {
+      ? new AppError('timeout', `${manager.name} did not respond within ${reachMs / 1000} s.`, {
           cause: error,
         })
-      : toAppError(error, `Reaching ${manager.name}`)
+      : toAppError(error, `Connecting to ${manager.name}`)
     return { ...manager, ...failure(told), error: told.toData(), leads: false }
   }
 }
@@ -252,34 +249,33 @@ async function standingIn(
     return outlookOf(await readStanding(engine, AbortSignal.any([signal, limit])), swarmId)
   } catch (error) {
     if (signal.aborted || !limit.aborted) throw error
-    return { state: 'running', detail: 'Its engine runs and looks for a leader', error: null, leads: false }
+    return { state: 'running', detail: 'Running and looking for a leader', error: null, leads: false }
   }
 }
 
-/** @param swarmId of the swarm it should be in; empty where that is not known */
+/** @param swarmId the expected swarm ID, or empty if unknown */
 export function outlookOf(standing: Standing, swarmId: string): Outlook {
   const { state, manager, error } = standing
   const fine = { error: null, leads: false }
   if (standing.swarmId !== null && swarmId !== '' && standing.swarmId !== swarmId) {
-    return { ...fine, state: 'otherSwarm', detail: 'It is in another swarm' }
+    return { ...fine, state: 'otherSwarm', detail: 'In a different swarm' }
   }
-  if (state === 'locked')
-    return { ...fine, state: 'locked', detail: 'Its engine runs and waits for the unlock key' }
-  if (state === 'inactive') return { ...fine, state: 'otherSwarm', detail: 'It is in no swarm any more' }
+  if (state === 'locked') return { ...fine, state: 'locked', detail: 'Docker is waiting for the unlock key' }
+  if (state === 'inactive') return { ...fine, state: 'otherSwarm', detail: 'No longer in a swarm' }
   if (manager) {
     const leads = state === 'active' && error === ''
     return {
       ...fine,
       leads,
       state: 'running',
-      detail: leads ? 'It is up and sees a leader' : 'It is up and waits for a majority',
+      detail: leads ? 'Running and in contact with the leader' : 'Running and waiting for quorum',
     }
   }
-  if (state === 'active') return { ...fine, state: 'otherSwarm', detail: 'It is a worker now, no manager' }
+  if (state === 'active') return { ...fine, state: 'otherSwarm', detail: 'Now a worker, not a manager' }
   return { ...fine, ...partOutlook(error) }
 }
 
-/** An engine that answers and takes no part in its swarm. @param error why, in its own words; empty where it does not say */
+/** For a node that responds but is not participating in its swarm. `error` is Docker's message and may be empty. */
 export function partOutlook(error: string): Pick<SeenManager, 'state' | 'detail'> {
   const expired = expiredInWords(error)
   if (expired !== null) return { state: 'expired', detail: expired }
@@ -297,34 +293,36 @@ const away: ReadonlySet<string> = new Set([
   'link.lost',
 ])
 
-/** What an error on the way to a manager says about it. */
+/** Infers a manager's state from a connection error. */
 export function failure(error: AppError): Pick<SeenManager, 'state' | 'detail'> {
   const { code, message, details } = error
-  if (away.has(code)) return { state: 'unreachable', detail: 'No answer at all' }
+  if (away.has(code)) return { state: 'unreachable', detail: 'The node is not responding' }
   if (code === 'ssh.authFailed' && !isUndecided(error)) {
     return {
       state: 'loginRefused',
-      detail: `Its machine answers and lets nobody in from here: ${clause(message)}`,
+      detail: `The node rejected the login: ${clause(message)}`,
     }
   }
   if (code === 'docker.notRunning' || code === 'docker.notFound') {
-    return { state: 'engineDown', detail: 'The machine answers, its engine does not' }
+    return { state: 'engineDown', detail: 'The node is reachable, but Docker is not responding' }
   }
   if (code === 'nodeLink.otherMachine') {
-    // Such an engine does not say which node it is.
+    // A locked or failed node does not report its node ID, so it looks like a different node.
     if (details?.['state'] === 'locked') {
-      return { state: 'locked', detail: 'A manager answers there and waits for the unlock key' }
+      return { state: 'locked', detail: 'A manager at this address is waiting for the unlock key' }
     }
     if (details?.['state'] === 'error') {
-      return { state: 'partDown', detail: 'An engine answers there whose part in its swarm does not run' }
+      return {
+        state: 'partDown',
+        detail: 'Docker is running at this address, but has dropped out of its swarm',
+      }
     }
     return { state: 'otherSwarm', detail: clause(message) }
   }
   if (code === 'nodeLink.none' || code === 'engine.notFound') {
-    return { state: 'unknown', detail: 'There is no link to ask it' }
+    return { state: 'unknown', detail: 'Swarmdeck has no connection to this node' }
   }
-  return { state: 'unknown', detail: `It cannot be asked: ${clause(message)}` }
+  return { state: 'unknown', detail: `The node could not be checked: ${clause(message)}` }
 }
 
-/** A sentence as part of another. */
 const clause = (message: string): string => message.replace(/\.$/, '')

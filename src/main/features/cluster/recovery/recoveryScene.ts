@@ -1,42 +1,42 @@
-// A swarm without quorum as the steps of its recovery see it, and what they say of it in the same words.
+// The input and text helpers for planning recovery steps.
 import type { Backup, ManagerOutlook, Recovery } from '../../../../shared/model/swarm.ts'
 
 export type RecoveryStep = Recovery['steps'][number]
 
-/** A manager, and whether it sees a leader. */
+/** `leads` is true if the manager reports that the swarm has a leader. */
 export interface SeenManager extends ManagerOutlook {
   readonly leads: boolean
 }
 
-/** Where the engine stands that the connection leads to; it is the first of the managers where it is or was one. */
+/** Unless it is `outside`, the connected node is the first entry in `managers`. */
 export type Connected = 'manager' | 'locked' | 'broken' | 'outside'
 
 export interface RecoveryScene {
   readonly quorum: boolean
   readonly connected: Connected
-  /** Its name. */
+  /** The name of the connected node. */
   readonly name: string
-  /** Where it is reached by the others, as in `10.0.0.11:2377`; empty where that is not known. */
+  /** The connected node's advertised address, such as `10.0.0.11:2377`. Empty if unknown. */
   readonly address: string
   readonly managers: readonly SeenManager[]
-  /** Nodes that are away while the swarm works: what is left to do after a new cluster was forced. */
+  /** Nodes that are down although the swarm has quorum, typically after a forced new cluster. */
   readonly away: ReadonlyArray<{ readonly id: string; readonly hostname: string }>
-  /** The newest one of this swarm. */
+  /** The swarm's most recent backup. */
   readonly backup: Pick<Backup, 'at' | 'node' | 'id'> | null
 }
 
-/** Takes part in decisions, or would. */
+/** True if the manager can count toward quorum. */
 export const isUp = ({ state }: ManagerOutlook): boolean => state === 'connected' || state === 'running'
-/** The managers but for the machine that the connection leads to. */
+/** Excludes the connected node. */
 export const othersOf = ({ connected, managers }: RecoveryScene): readonly SeenManager[] =>
   connected === 'outside' ? managers : managers.slice(1)
 
-/** Of a certificate that has expired. */
-export const wrongClock = 'If that clock is wrong, set it and restart the engine instead.'
-/** `10.0.0.11` of `10.0.0.11:2377`. */
+/** Shown with an expired certificate. */
+export const wrongClock = 'If the node’s clock is wrong, correct it and restart Docker instead.'
+/** Strips the port: `10.0.0.11:2377` becomes `10.0.0.11`. */
 export const hostOf = (address: string): string => address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
 export const dayOf = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
-/** One after the other, each with its full stop. */
+/** Skips empty fragments and adds missing periods. */
 export const sentences = (...parts: readonly string[]): string =>
   parts
     .filter((part) => part !== '')

@@ -34,8 +34,8 @@ const kindsOf = (managers: readonly SeenManager[], more: Partial<RecoveryScene> 
 const backup = { id: 'b1', at: '2026-01-31T10:00:00.000Z', node: 'node2' }
 const here = manager(1, 'connected')
 
-describe('what to do about a lost quorum', () => {
-  it('begins with what loses nothing, and forces last', () => {
+describe('recovery steps', () => {
+  it('lists safe steps first and forcing last', () => {
     expect(
       kindsOf([
         here,
@@ -54,7 +54,7 @@ describe('what to do about a lost quorum', () => {
       ['reach 1', 'reach 2', 'force 0', 'rejoin'],
     ],
     [
-      'one engine is down',
+      'Docker is down on one manager',
       [here, manager(2, 'engineDown'), manager(3, 'running')],
       ['start 1', 'force 0', 'rejoin'],
     ],
@@ -66,20 +66,20 @@ describe('what to do about a lost quorum', () => {
     ['one of two is off', [here, manager(2, 'unreachable')], ['reach 1', 'force 0', 'rejoin']],
     ['the others left', [here, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')], ['force 0', 'rejoin']],
     ['it is the only one', [here], ['force 0']],
-  ])('where %s', (_, managers, expected) => {
+  ])('plans the steps when %s', (_, managers, expected) => {
     expect(kindsOf(managers)).toEqual(expected)
   })
 
-  it('unlocks the connected manager like any other, and says that forcing needs the key', () => {
+  it('offers to unlock the connected manager, and notes that forcing needs the key', () => {
     const managers = [manager(1, 'locked'), manager(2, 'locked'), manager(3, 'unreachable')]
     const steps = recoverySteps(scene(managers, { connected: 'locked' }))
     expect(kinds(steps)).toEqual(['reach 2', 'unlock 0', 'unlock 1', 'force 0', 'rejoin'])
     expect(steps[1]?.commands).toEqual(['docker swarm unlock'])
     expect(steps[2]?.commands).toEqual(['ssh -t 10.0.0.12 docker swarm unlock'])
-    expect(steps[3]?.detail).toContain('Its unlock key is needed')
+    expect(steps[3]?.detail).toContain('requires the unlock key')
   })
 
-  it('restores a backup only where the connected machine cannot go on by itself', () => {
+  it('offers a restore only if a new cluster cannot be forced', () => {
     const others = [manager(2, 'unreachable'), manager(3, 'unreachable')]
     expect(kindsOf([here, ...others], { backup })).not.toContain('restore')
     expect(kindsOf([manager(1, 'partDown'), ...others], { connected: 'broken', backup })).toEqual([
@@ -97,9 +97,9 @@ describe('what to do about a lost quorum', () => {
     ])
   })
 
-  it('restores with the engine stopped, and keeps what was there', () => {
+  it('restores with Docker stopped and keeps the previous state', () => {
     const steps = recoverySteps(scene([manager(1, 'partDown')], { connected: 'broken', backup }))
-    expect(steps[0]).toMatchObject({ title: 'Restart the engine of node1' })
+    expect(steps[0]).toMatchObject({ title: 'Restart Docker on node1' })
     expect(steps[0]?.commands[0]).toBe('sudo systemctl restart docker')
     expect(steps.find(({ kind }) => kind === 'restore')?.commands).toEqual([
       'sudo systemctl stop docker.socket docker.service',
@@ -111,31 +111,31 @@ describe('what to do about a lost quorum', () => {
     ])
   })
 
-  it('has nothing to force or restore on a machine outside, without a backup', () => {
+  it('offers no last resort on a non-manager without a backup', () => {
     expect(kindsOf([manager(2, 'unreachable')], { connected: 'outside' })).toEqual(['reach 0'])
     expect(kindsOf([], { connected: 'outside' })).toEqual([])
   })
 
-  it('mentions the backup beside forcing, as what is left should that fail', () => {
+  it('mentions the backup as a fallback for forcing', () => {
     const steps = recoverySteps(scene([here, manager(2, 'unreachable')], { backup }))
     expect(steps.find(({ kind }) => kind === 'force')?.detail).toContain('2026-01-31 10:00 UTC')
   })
 
-  it('forces nothing where other managers still have a leader', () => {
+  it('does not offer to force if other managers still have a leader', () => {
     const cut = [here, manager(2, 'running', { leads: true }), manager(3, 'running', { leads: true })]
     const steps = recoverySteps(scene(cut, { backup }))
     expect(kinds(steps)).toEqual(['reach 1'])
-    expect(steps[0]?.detail).toContain('force nothing here')
+    expect(steps[0]?.detail).toContain('do not force a new cluster')
     expect(kindsOf([manager(1, 'locked'), ...cut.slice(1)], { connected: 'locked' })).toEqual(['unlock 0'])
     expect(kindsOf(cut.slice(1), { connected: 'outside', backup })).toEqual(['reach 0'])
     const broken = recoverySteps(
       scene([manager(1, 'partDown'), ...cut.slice(1)], { connected: 'broken', backup }),
     )
     expect(kinds(broken)).toEqual(['reach 1', 'start 0'])
-    expect(broken[0]?.detail).toContain('let it leave by force and join again')
+    expect(broken[0]?.detail).toContain('force it to leave and join it again')
   })
 
-  it('counts what each manager that comes back means', () => {
+  it('shows how each recovered manager affects quorum', () => {
     const five = [
       here,
       manager(2, 'engineDown'),
@@ -145,24 +145,24 @@ describe('what to do about a lost quorum', () => {
     ]
     const [first] = recoverySteps(scene(five))
     expect(first?.detail).toBe(
-      'It is unreachable. Power it on, or mend its network. With it 2 of 5 managers are up; 3 are needed.',
+      'It is unreachable. Power it on or fix its network connection. With this node, 2 of 5 managers are up; quorum requires 3.',
     )
     const three = [here, manager(2, 'engineDown'), manager(3, 'unreachable')]
     expect(recoverySteps(scene(three))[1]?.detail).toBe(
-      'It is engineDown. With it 2 of 3 managers are up: the swarm works again, and nothing is lost.',
+      'It is engineDown. With this node, 2 of 3 managers are up, which restores quorum without data loss.',
     )
   })
 
-  it('says whether the managers that could come back are enough', () => {
+  it('states whether enough managers can be recovered', () => {
     const force = (managers: readonly SeenManager[]): string =>
       recoverySteps(scene(managers)).find(({ kind }) => kind === 'force')?.detail ?? ''
-    expect(force([here, manager(2, 'unreachable'), manager(3, 'otherSwarm')])).toContain('Only where too few')
+    expect(force([here, manager(2, 'unreachable'), manager(3, 'otherSwarm')])).toContain('Do this only if')
     expect(force([here, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')])).toContain(
-      'Too few managers are left',
+      'Too few managers can be recovered',
     )
   })
 
-  it('gives commands that can be pasted, on the machine they are for', () => {
+  it('provides ready-to-run commands for each node', () => {
     const steps = recoverySteps(scene([here, manager(2, 'unreachable'), manager(3, 'engineDown')]))
     expect(steps.map(({ commands }) => commands)).toEqual([
       ['ping -c 3 10.0.0.12', 'ssh 10.0.0.12'],
@@ -179,48 +179,48 @@ describe('what to do about a lost quorum', () => {
     ])
   })
 
-  it('restarts an engine that answers, and starts one that does not', () => {
+  it('restarts Docker if it responds, and starts it if it does not', () => {
     const steps = recoverySteps(scene([here, manager(2, 'partDown'), manager(3, 'engineDown')]))
     expect(steps.slice(0, 2).map(({ title, commands }) => [title, commands[0]])).toEqual([
-      ['Start the engine of node3', 'ssh 10.0.0.13 sudo systemctl start docker'],
-      ['Restart the engine of node2', 'ssh 10.0.0.12 sudo systemctl restart docker'],
+      ['Start Docker on node3', 'ssh 10.0.0.13 sudo systemctl start docker'],
+      ['Restart Docker on node2', 'ssh 10.0.0.12 sudo systemctl restart docker'],
     ])
   })
 
-  it('lets no machine join again that the new cluster begins on', () => {
+  it('does not rejoin the node that starts the new cluster', () => {
     const steps = recoverySteps(
       scene([manager(1, 'locked'), manager(2, 'unreachable')], { connected: 'locked' }),
     )
     expect(steps.at(-1)?.commands.filter((line) => line.startsWith('#'))).toEqual(['# on node2'])
   })
 
-  it('has nothing to do where the swarm has a leader and all are there', () => {
+  it('has nothing to do if the swarm has a leader and all managers are up', () => {
     const steps = recoverySteps(scene([here, manager(2, 'running'), manager(3, 'running')], { quorum: true }))
     expect(kinds(steps)).toEqual(['done'])
   })
 
-  it('brings back who is missing though the swarm has a leader, and neither forces nor restores', () => {
+  it('recovers missing managers without forcing or restoring if there is a leader', () => {
     const managers = [here, manager(2, 'running'), manager(3, 'locked')]
     expect(kindsOf(managers, { quorum: true, backup })).toEqual(['unlock 2'])
   })
 
-  it('warns of forcing beside a manager that refuses the login: it may run', () => {
+  it('warns against forcing if a manager rejects the login, since it may be running', () => {
     const steps = recoverySteps(scene([here, manager(2, 'loginRefused'), manager(3, 'unreachable')]))
     expect(kinds(steps)).toEqual(['reach 2', 'reach 1', 'force 0', 'rejoin'])
     expect(steps[1]?.detail).not.toContain('Power it on')
-    expect(steps[1]?.detail).toContain('let it accept that login and look again')
-    expect(steps[2]?.detail).toContain('Not before somebody looked at node2')
+    expect(steps[1]?.detail).toContain('Fix the login and check again')
+    expect(steps[2]?.detail).toContain('Check node2 first')
   })
 
-  it('takes the former managers in again after a new cluster was forced', () => {
+  it('rejoins former managers after a forced new cluster', () => {
     const away = [{ id: 'n2', hostname: 'node2' }]
     const steps = recoverySteps(scene([here], { quorum: true, away }))
     expect(kinds(steps)).toEqual(['rejoin'])
-    expect(steps[0]).toMatchObject({ title: 'Add node2 again' })
+    expect(steps[0]).toMatchObject({ title: 'Rejoin node2' })
     expect(steps[0]?.commands.at(-1)).toBe('docker node rm --force n2')
   })
 
-  it('names every step differently, so that lists can tell them apart', () => {
+  it('gives every step a unique title', () => {
     const managers = [here, manager(2, 'unreachable'), manager(3, 'unknown'), manager(4, 'engineDown')]
     const titles = recoverySteps(scene(managers)).map(({ kind, title }) => kind + title)
     expect(new Set(titles).size).toBe(titles.length)
@@ -231,11 +231,13 @@ describe('managers whose certificates have expired', () => {
   const expired = (number: number): SeenManager =>
     manager(number, 'expired', { detail: 'Its certificate expired in April' })
 
-  it('go on from the connected one, which takes it out of its swarm first; a restart would not help', () => {
+  it('are recovered by forcing a new cluster from outside the swarm, not by a restart', () => {
     const steps = recoverySteps(scene([expired(1), expired(2), expired(3)], { connected: 'broken', backup }))
     expect(kinds(steps)).toEqual(['force 0', 'rejoin'])
-    expect(steps[0]?.detail).toMatch(/^Its certificate expired in April\. If that clock is wrong, set it /)
-    expect(steps[0]?.detail).toContain('Too few managers are left')
+    expect(steps[0]?.detail).toMatch(
+      /^Its certificate expired in April\. If the node’s clock is wrong, correct it /,
+    )
+    expect(steps[0]?.detail).toContain('Too few managers can be recovered')
     expect(steps[0]?.commands).toEqual([
       'sudo systemctl stop docker.socket docker.service',
       'sudo mv /var/lib/docker/swarm/docker-state.json /var/lib/docker/docker-state.before-force.json',
@@ -244,19 +246,19 @@ describe('managers whose certificates have expired', () => {
     ])
   })
 
-  it('are not said to be the last ones where nothing is known of their swarm', () => {
+  it('are not assumed to be the last managers if the swarm is unknown', () => {
     const stranger = { ...expired(1), nodeId: '' }
     const [step] = recoverySteps(scene([stranger], { connected: 'broken' }))
     expect(step?.detail).toContain(
-      'Only where none of them leads; else let node1 leave by force and join again',
+      'only if none of them is the leader. Otherwise, force node1 to leave and join it again',
     )
     expect(step?.detail).not.toContain('Too few managers')
   })
 
-  it('join again where the others have a leader, and nothing is forced', () => {
+  it('rejoin without forcing if the others have a leader', () => {
     const steps = recoverySteps(scene([here, manager(2, 'running'), expired(3)], { quorum: true }))
     expect(kinds(steps)).toEqual(['rejoin 2'])
-    expect(steps[0]?.title).toBe('Let node3 join again')
+    expect(steps[0]?.title).toBe('Rejoin node3')
     expect(steps[0]?.commands).toContain('docker swarm leave --force')
     const leading = manager(2, 'running', { leads: true })
     const cut = recoverySteps(scene([expired(1), leading, manager(3, 'running')], { connected: 'broken' }))

@@ -1,4 +1,4 @@
-// What to do about a lost quorum, in order: first what brings managers back and loses nothing, last what does. Pure.
+// Plans the recovery from a lost quorum. Safe steps come first, and steps that can lose data come last.
 import {
   joinCommand,
   maskedToken,
@@ -47,16 +47,16 @@ export function recoverySteps(scene: RecoveryScene): RecoveryStep[] {
 const done: RecoveryStep = {
   kind: 'done',
   title: 'The swarm has a leader',
-  detail: 'A majority of its managers answers: nothing has to be recovered.',
+  detail: 'A majority of the managers is reachable, so no recovery is needed.',
   manager: null,
   commands: [],
 }
 
 const allReturning = ['unreachable', 'loginRefused', 'unknown', 'engineDown', 'partDown', 'locked'] as const
-/** Can come back as what it was. */
+/** States from which a manager can return without rejoining. */
 type Returning = (typeof allReturning)[number]
 
-/** One step a manager that can come back: reach it, start its engine, unlock it. */
+/** Returns one step per recoverable manager, ordered by state. */
 function inOrder(scene: RecoveryScene, which: readonly Returning[] = allReturning): RecoveryStep[] {
   return which.flatMap((state) =>
     scene.managers.flatMap((manager, index) =>
@@ -80,18 +80,18 @@ function returnStep(
     case 'unreachable':
       return {
         kind: 'reach',
-        title: `Bring ${name} back within reach`,
-        detail: sentences(detail, 'Power it on, or mend its network.', gain),
+        title: `Bring ${name} back online`,
+        detail: sentences(detail, 'Power it on or fix its network connection.', gain),
         manager: index,
         commands: [shellLine(['ping', '-c', '3', host]), shellLine(['ssh', host])],
       }
     case 'loginRefused':
       return {
         kind: 'reach',
-        title: `Get into ${name}`,
+        title: `Restore access to ${name}`,
         detail: sentences(
           detail,
-          'It may run: let it accept that login and look again, or connect to it with another one',
+          'It may still be running. Fix the login and check again, or connect with different credentials',
           gain,
         ),
         manager: index,
@@ -100,8 +100,8 @@ function returnStep(
     case 'unknown':
       return {
         kind: 'reach',
-        title: `Look at ${name}`,
-        detail: sentences(detail, 'Log in there and see whether it runs.', gain),
+        title: `Check ${name}`,
+        detail: sentences(detail, 'Log in to the node and check whether it is running.', gain),
         manager: index,
         commands: [shellLine(['ssh', host])],
       }
@@ -109,7 +109,7 @@ function returnStep(
     case 'partDown':
       return {
         kind: 'start',
-        title: `${state === 'partDown' ? 'Restart' : 'Start'} the engine of ${name}`,
+        title: `${state === 'partDown' ? 'Restart' : 'Start'} Docker on ${name}`,
         detail: sentences(detail, gain),
         manager: index,
         commands: [
@@ -132,17 +132,16 @@ function returnStep(
   }
 }
 
-/** What one more manager means. */
 function gainOf({ managers, quorum }: RecoveryScene): string {
   if (quorum) return ''
   const up = managers.filter(isUp).length + 1
   const needed = majority(managers.length)
   if (up >= needed)
-    return `With it ${up} of ${managers.length} managers are up: the swarm works again, and nothing is lost.`
-  return `With it ${up} of ${managers.length} managers are up; ${needed} are needed.`
+    return `With this node, ${up} of ${managers.length} managers are up, which restores quorum without data loss.`
+  return `With this node, ${up} of ${managers.length} managers are up; quorum requires ${needed}.`
 }
 
-/** The others work without this one: forcing anything here would take the swarm from them. */
+/** The other managers have quorum without this node, so forcing a new cluster here would override them. */
 function cutOff({ managers, name, connected }: RecoveryScene, leading: number): RecoveryStep {
   const expired = managers[0]?.state === 'expired' ? `${managers[0].detail}. ${wrongClock} ` : ''
   const { name: other, address } = managers[leading] ?? { name: 'another manager', address: '' }
@@ -153,21 +152,21 @@ function cutOff({ managers, name, connected }: RecoveryScene, leading: number): 
         title: `Connect to ${other}`,
         detail:
           connected === 'outside'
-            ? `It is a manager and has a leader: the swarm works. ${name} is no manager of it.`
-            : `It has a leader: the swarm works, only without ${name}. ${expired}Should ${name} stay so, let it leave by force and join again.`,
+            ? `That manager reports a leader, so the swarm is working. ${name} is not one of its managers.`
+            : `That manager reports a leader, so the swarm is working without ${name}. ${expired}If ${name} does not recover, force it to leave and join it again.`,
         manager: leading,
         commands: [shellLine(['ssh', host])],
       }
     : {
         kind: 'reach',
-        title: `Mend the network between ${name} and ${other}`,
-        detail: `${other} has a leader: the swarm works, only without ${name}. Connect to it, and force nothing here.`,
+        title: `Fix the network between ${name} and ${other}`,
+        detail: `${other} reports a leader, so the swarm is working without ${name}. Connect to that manager, and do not force a new cluster.`,
         manager: leading,
         commands: [shellLine(['ping', '-c', '3', host]), shellLine(['nc', '-zv', host, '2377'])],
       }
 }
 
-/** What loses something: the changes since a backup, or the other managers. */
+/** These steps lose either the other managers or the changes made since the backup. */
 function lastResort(scene: RecoveryScene): RecoveryStep[] {
   const { managers, connected, name, backup, address } = scene
   const returning = managers.filter(({ state }) => allReturning.some((each) => each === state)).length
@@ -177,27 +176,28 @@ function lastResort(scene: RecoveryScene): RecoveryStep[] {
   const refusing = managers.find(({ state }) => state === 'loginRefused')
   const usual =
     refusing !== undefined
-      ? `Not before somebody looked at ${refusing.name}: if it runs, this makes a second swarm beside it.`
+      ? `Check ${refusing.name} first. If it is still running, this splits the swarm in two.`
       : possible
-        ? 'Only where too few of the managers can be brought back.'
-        : 'Too few managers are left that could come back.'
-  // Its swarm was never seen from here, and such an engine names nobody: the others may work without it.
+        ? 'Do this only if you cannot recover enough managers.'
+        : 'Too few managers can be recovered to restore quorum.'
+  // Swarmdeck has never seen this swarm, and an expired node lists no managers, so the others may still be working.
   const when =
     expired && here.nodeId === ''
-      ? `Which other managers there are is not known here. Only where none of them leads; else let ${name} leave by force and join again.`
+      ? `The other managers are unknown. Do this only if none of them is the leader. Otherwise, force ${name} to leave and join it again.`
       : usual
   if (connected === 'manager' || connected === 'locked' || expired) {
     const lock =
       connected === 'locked'
-        ? ' Its unlock key is needed for that.'
-        : ' With autolock on, use the button: the command alone cannot read the locked state, which can be lost.'
+        ? ' This requires the unlock key.'
+        : ' If autolock is on, use the button. The command alone cannot read the encrypted state and may destroy it.'
     const advertise = address === '' ? undefined : hostOf(address)
-    const second = backup === null ? '' : ` Should that fail, the backup of ${dayOf(backup.at)} is kept here.`
+    const second =
+      backup === null ? '' : ` If this fails, you can restore the backup from ${dayOf(backup.at)}.`
     return [
       {
         kind: 'force',
         title: `Force a new cluster on ${name}`,
-        detail: `${expired ? `${sentences(here.detail, wrongClock)} ` : ''}${when} It becomes the only manager, with all it knows; what only the others know is lost.${lock}${second}`,
+        detail: `${expired ? `${sentences(here.detail, wrongClock)} ` : ''}${when} This node becomes the only manager and keeps its swarm state. Changes that reached only the other managers are lost.${lock}${second}`,
         manager: 0,
         commands: expired ? forceExpiredCommands(advertise) : [forceNewCommand(advertise)],
       },
@@ -207,17 +207,16 @@ function lastResort(scene: RecoveryScene): RecoveryStep[] {
   return [
     {
       kind: 'restore',
-      title: `Restore the backup of ${dayOf(backup.at)}`,
-      detail: `${when} ${name} becomes the only manager, as ${backup.node} was then; what was changed since is lost.`,
+      title: `Restore the backup from ${dayOf(backup.at)}`,
+      detail: `${when} ${name} becomes the only manager, with the state backed up from ${backup.node}. All later changes are lost.`,
       manager: null,
       commands: commandLine({ kind: 'swarm.restore', backup: backup.id }),
     },
   ]
 }
 
-// Taking machines into a swarm again that are in it no more, or cannot come back by themselves. Pure.
+/** The swarm has a leader, so the expired manager's state can be discarded. */
 
-/** The others have a leader: they have no use for what it knows. */
 function expiredStep(
   { name, nodeId, detail }: SeenManager,
   index: number,
@@ -225,8 +224,8 @@ function expiredStep(
 ): RecoveryStep {
   return {
     kind: 'rejoin',
-    title: `Let ${name} join again`,
-    detail: sentences(detail, wrongClock, 'It is removed, leaves by force and joins again'),
+    title: `Rejoin ${name}`,
+    detail: sentences(detail, wrongClock, 'Otherwise, remove the node, force it to leave and join it again'),
     manager: index,
     commands: [
       `# on ${scene.name}`,
@@ -240,9 +239,9 @@ function expiredStep(
 function rejoin(scene: RecoveryScene): RecoveryStep {
   return {
     kind: 'rejoin',
-    title: 'Add the others again',
+    title: 'Rejoin the other managers',
     detail:
-      'Those that reach the new cluster come back by themselves within two minutes, as managers. The others have to leave by force and join again, with a token of the new cluster.',
+      'Managers that can reach the new cluster reconnect automatically within two minutes. Force the rest to leave, then join them with a token from the new cluster.',
     manager: null,
     commands: othersOf(scene).flatMap(({ name }) => joinAgain(name, scene.address)),
   }
@@ -251,14 +250,14 @@ function rejoin(scene: RecoveryScene): RecoveryStep {
 function awayStep({ away, address, name }: RecoveryScene): RecoveryStep {
   return {
     kind: 'rejoin',
-    title: away.length === 1 ? `Add ${away[0]?.hostname ?? 'it'} again` : `Add ${away.length} nodes again`,
+    title: away.length === 1 ? `Rejoin ${away[0]?.hostname ?? 'the node'}` : `Rejoin ${away.length} nodes`,
     detail:
-      'They are away. Those that reach this manager come back by themselves within two minutes, as managers where they were managers. The others have to leave by force and join again, and its old entry is removed.',
+      'Nodes that can reach this manager reconnect automatically within two minutes, in their previous roles. If a node stays down, force it to leave, join it again and remove its old entry.',
     manager: null,
     commands: away.flatMap(({ id, hostname }) => [
       ...joinAgain(hostname, address),
       `# on ${name}`,
-      // By its id: once it has joined again, two nodes have that name.
+      // Use the ID, because two nodes have this hostname after the rejoin.
       shellLine(['docker', 'node', 'rm', '--force', id]),
     ]),
   }

@@ -1,4 +1,3 @@
-// Whether a new node takes tasks at once.
 import { Select } from '@mantine/core'
 import type { Availability } from '../../../../shared/model/node.ts'
 
@@ -8,16 +7,16 @@ export interface AvailabilitySelectProps {
 }
 
 const choices = [
-  { value: 'active', label: 'Active: takes tasks' },
-  { value: 'pause', label: 'Paused: takes no new tasks' },
-  { value: 'drain', label: 'Drained: takes no tasks' },
+  { value: 'active', label: 'Active: accepts tasks' },
+  { value: 'pause', label: 'Paused: accepts no new tasks' },
+  { value: 'drain', label: 'Drained: runs no tasks' },
 ] as const satisfies readonly { readonly value: Availability; readonly label: string }[]
 
 export function AvailabilitySelect({ value, onChange }: AvailabilitySelectProps) {
   return (
     <Select
       label="Availability"
-      description="Can be changed any time."
+      description="You can change this at any time."
       data={choices}
       value={value}
       onChange={(next) => onChange(choices.find((each) => each.value === next)?.value ?? 'active')}

@@ -1,4 +1,4 @@
-// Warns that the connected manager advertises an address that its machine no longer has, and shows how to renew it.
+// Warns that the connected manager advertises an address that it no longer has, and shows how to fix it.
 import type { GoneAddress } from '../../../../shared/model/swarm.ts'
 import { AttentionNotice } from '../../../ui/AttentionNotice.tsx'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
@@ -10,10 +10,10 @@ export function GoneAddressNotice({ gone: { name, old, now, commands } }: { read
       title={`${name} still advertises the old address ${old}, which it no longer has`}
     >
       <p>
-        Other nodes look for it there, so they are down and no machine can join. Give {name} the address {old}{' '}
-        again, or renew it to {now}. After a renewal the other nodes leave the swarm and join again.
+        Other nodes still use that address, so they appear down and no node can join. Give {name} the address{' '}
+        {old} again, or update the swarm to use {now}. After an update, the other nodes must leave and rejoin.
       </p>
-      <CommandLine commands={commands} label="Commands to renew the address" />
+      <CommandLine commands={commands} label="Commands to update the address" />
     </AttentionNotice>
   )
 }

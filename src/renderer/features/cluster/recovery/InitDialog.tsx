@@ -1,4 +1,4 @@
-// Creates a swarm on the connected engine: the address it tells the others, and what cannot be changed later.
+// Creates a swarm on the connected host.
 import { Autocomplete, Button, Collapse, NumberInput, Switch, TextInput } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { useState } from 'react'
@@ -49,17 +49,20 @@ export function InitDialog({ connection, control }: InitDialogProps) {
       isReady={form.isValid}
     >
       <Autocomplete
-        label="Address that the other nodes reach it at"
-        description="Every node must reach it there: one of its own addresses, or the name of an interface."
+        label="Advertise address"
+        description="Other nodes connect to this address. Enter one of this server’s IP addresses or an interface name."
         placeholder="10.0.0.11"
         data={[...own]}
-        // It has the focus first, with an address in it: a list would cover what stands below.
+        // The field is focused and prefilled on open, so the dropdown would needlessly cover the form.
         openOnFocus={false}
         {...form.field('advertiseAddr')}
         classNames={{ input: classes.mono ?? '' }}
         data-autofocus
       />
-      <Switch label="Autolock: managers wait for a key after a restart" {...form.checkbox('autolock')} />
+      <Switch
+        label="Autolock: require an unlock key after a manager restarts"
+        {...form.checkbox('autolock')}
+      />
       <div>
         <Button variant="subtle" size="xs" aria-expanded={isOpen} onClick={toggle}>
           {isOpen ? 'Fewer options' : 'More options'}
@@ -67,38 +70,38 @@ export function InitDialog({ connection, control }: InitDialogProps) {
       </div>
       <Collapse expanded={isOpen}>
         <div className={classes.form}>
-          <div className={classes.two}>
+          <div className={classes.twoColumns}>
             <TextInput
               label="Default address pools"
-              description="Fixed from then on. Overlay networks are cut from them."
+              description="Address ranges for overlay networks, which connect containers across nodes. Cannot be changed later."
               placeholder="10.0.0.0/8"
               {...form.text('pools')}
               error={form.errors['defaultAddrPool']}
               classNames={{ input: classes.mono ?? '' }}
             />
             <NumberInput
-              label="Bits of each subnet"
-              description="Fixed from then on. 24 leaves 254 addresses."
+              label="Subnet size"
+              description="Prefix length; 24 gives 254 addresses. Cannot be changed later."
               placeholder="24"
               {...form.field('subnetSize')}
               clampBehavior="none"
             />
             <NumberInput
               label="Data path port"
-              description="UDP, fixed from then on."
+              description="UDP port for overlay traffic. Cannot be changed later."
               placeholder="4789"
               {...form.field('dataPathPort')}
               clampBehavior="none"
             />
             <TextInput
-              label="Address for the data path"
-              description="Empty: the same as above."
+              label="Data path address"
+              description="Defaults to the advertise address."
               {...form.text('dataPathAddr')}
               classNames={{ input: classes.mono ?? '' }}
             />
             <TextInput
-              label="Listens on"
-              description="Where this manager waits for the others."
+              label="Listen address"
+              description="Receives swarm management traffic from other nodes."
               {...form.text('listenAddr')}
               classNames={{ input: classes.mono ?? '' }}
             />
@@ -110,17 +113,15 @@ export function InitDialog({ connection, control }: InitDialogProps) {
   )
 }
 
-/** Never asked about nor run: the form waits while a field is wrong. */
+/** Used while the form is invalid. It is never previewed or run. */
 const placeholder: ActionInput = { kind: 'swarm.init', advertiseAddr: '0.0.0.0' }
-
-// The form that creates a swarm: what was typed, what it means, and which field is wrong. Pure.
 
 export interface InitForm {
   readonly advertiseAddr: string
   readonly listenAddr: string
   readonly dataPathAddr: string
   readonly dataPathPort: string | number
-  /** Pools parted by commas or spaces. */
+  /** Separated by commas or spaces. */
   readonly pools: string
   readonly subnetSize: string | number
   readonly autolock: boolean
@@ -138,7 +139,7 @@ export const emptyInit: InitForm = {
   availability: 'active',
 }
 
-/** Fields left empty are left to the engine. */
+/** Empty fields use Docker's defaults. */
 export function readInit(form: InitForm): Validated<ActionInput> {
   const pools = form.pools.split(/[\s,]+/).filter((each) => each !== '')
   const odd = pools.find((each) => !/^[0-9a-f.:]+\/\d{1,3}$/i.test(each))
@@ -153,5 +154,7 @@ export function readInit(form: InitForm): Validated<ActionInput> {
     ...(pools.length === 0 ? {} : { defaultAddrPool: pools }),
     ...(form.subnetSize === '' ? {} : { subnetSize: Number(form.subnetSize) }),
   }
-  return validateAction(wanted, { defaultAddrPool: odd && `${odd} is no pool: it reads like 10.0.0.0/8.` })
+  return validateAction(wanted, {
+    defaultAddrPool: odd && `${odd} is not a valid pool. Use CIDR notation, such as 10.0.0.0/8.`,
+  })
 }

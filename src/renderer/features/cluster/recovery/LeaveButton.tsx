@@ -1,10 +1,10 @@
-// Leaves the swarm with the connected engine, also where no swarm can be shown.
+// Works even if the cluster state cannot be loaded.
 import { Button } from '@mantine/core'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { useAct } from '../../actions/useAct.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 
-/** @param force needed by a manager, and by one that is locked */
+/** @param force required for managers, including locked ones */
 export function LeaveButton({ force }: { readonly force: boolean }) {
   const act = useAct()
   const blocked = useBlockedWithoutSwarm()

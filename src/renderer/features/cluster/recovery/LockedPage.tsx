@@ -1,4 +1,4 @@
-// The manager waits for the unlock key since its engine started: enter it, use the kept one, or give the node up.
+// Shown for a locked manager. The user can enter the key, use the saved key or leave the swarm.
 import { Button, PasswordInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -22,18 +22,18 @@ export function LockedPage({ connection, onLookAgain }: ProblemPageProps) {
       connection={connection}
       status="hold"
       title={`The swarm on ${connection.name} is locked`}
-      why="Autolock is on and its engine was started again: until it is given the unlock key, this manager takes no part in the swarm and runs none of its tasks."
+      why="Docker restarted with autolock on. Until you enter the unlock key, this manager cannot rejoin the swarm or run tasks."
       onLookAgain={onLookAgain}
     >
-      <Panel title="Unlock it">
+      <Panel title="Unlock the manager">
         <UnlockForm connectionId={connection.id} onAccepted={onLookAgain} />
       </Panel>
-      <Panel title="The key is lost">
+      <Panel title="If you lost the key">
         <div className={classes.form}>
-          <p className={classes.why}>
-            An unlocked manager of the same swarm still shows it: docker swarm unlock-key, or its Cluster
-            page. Where no manager is unlocked, what they know is lost; a backup needs the key of its time
-            too. This machine can then only leave, and begin anew.
+          <p className={classes.description}>
+            Get it from any unlocked manager of this swarm, with docker swarm unlock-key or on its Cluster
+            page. If all managers are locked, the swarm state cannot be recovered, and backups also need their
+            original key. The only option then is to leave the swarm and start over.
           </p>
           <div className={classes.row}>
             <LeaveButton force />
@@ -44,7 +44,7 @@ export function LockedPage({ connection, onLookAgain }: ProblemPageProps) {
   )
 }
 
-// Asks for the unlock key, or offers the kept one; what was typed is forgotten as soon as it was taken.
+// The entered key is cleared as soon as it is accepted.
 
 interface UnlockFormProps {
   readonly connectionId: string
@@ -86,10 +86,10 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
               disabled={busy === 'typed'}
               onClick={() => form.submit(() => unlock('kept'))}
             >
-              Unlock with the kept key
+              Unlock with the saved key
             </Button>
           </DisabledReason>
-          <span className={typography.note}>Swarmdeck keeps the unlock key of this swarm.</span>
+          <span className={typography.note}>This swarm’s unlock key is saved in Swarmdeck.</span>
         </div>
       )}
       <PasswordInput
@@ -100,7 +100,9 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
         autoComplete="off"
         visibilityToggleButtonProps={{ 'aria-label': 'Show the key' }}
       />
-      {form.failure !== null && <ErrorNotice error={form.failure} title="The manager stays locked." />}
+      {form.failure !== null && (
+        <ErrorNotice error={form.failure} title="The manager could not be unlocked." />
+      )}
       <CommandLine commands="docker swarm unlock" />
       <div className={classes.row}>
         <DisabledReason reason={blocked}>

@@ -1,4 +1,4 @@
-// The managers as far as they can be told without the swarm: how each stands, what was found, the way to it.
+// Lists each manager's directly probed status, with a button to connect to it.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { Connection } from '../../../../shared/model/connection.ts'
@@ -41,7 +41,7 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
   )
 }
 
-/** Opens the saved connection to a manager, or the form that leads this one there: a swarm stays one cluster. */
+/** Opens a saved connection to the manager, or repoints the current one so that the swarm is not listed twice. */
 export function ConnectTo({
   connection,
   manager,
@@ -54,7 +54,6 @@ export function ConnectTo({
   const others = (list ?? []).map((each) => each.connection).filter((each) => each.id !== connection.id)
   const saved = savedFor(others, manager.address)
   const name = manager.name === '' ? manager.address : manager.name
-  // It is the very machine that the connection at hand leads to.
   const isSelf = savedFor([connection], manager.address) !== null
   if (connection.demo || isSelf) return <span />
   return saved === null ? (

@@ -1,4 +1,4 @@
-// The engine is in no swarm: create one, join one, set up several machines, or bring one back from a backup.
+// Shown if the host is not in a swarm. Offers to create, join, set up or restore one.
 import { PasswordInput, TextInput, Button } from '@mantine/core'
 import type { ClipboardEvent, ReactNode } from 'react'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
@@ -34,7 +34,7 @@ export function NoSwarmPage({ connection, onLookAgain }: ProblemPageProps) {
   const blocked = useBlockedWithoutSwarm() ?? underWay
   const setup = useStartSetup()
   const link = useClusterSelect((picture) => picture.link)
-  const engine = link.state === 'connected' ? `Engine ${link.engineVersion}` : 'The engine'
+  const engine = link.state === 'connected' ? `Docker ${link.engineVersion}` : 'Docker'
   const create = () =>
     openDialog('Create a swarm', (control) => <InitDialog connection={connection} control={control} />)
   const join = () =>
@@ -49,15 +49,15 @@ export function NoSwarmPage({ connection, onLookAgain }: ProblemPageProps) {
     <Situation
       connection={connection}
       status="idle"
-      title="This engine is in no swarm"
-      why={`${engine} answers on ${connection.name}, but services, stacks and nodes exist only in a swarm.`}
+      title="This server is not in a swarm"
+      why={`${engine} is running on ${connection.name}, but services, stacks and nodes exist only in a swarm.`}
       onLookAgain={onLookAgain}
     >
-      <Panel title="Ways into one" flush>
-        <ul className={classes.ways}>
+      <Panel title="Get started" flush>
+        <ul className={classes.choices}>
           <Way
             title="Create a swarm here"
-            words="This engine becomes its first manager, and other machines join it later."
+            words="This server becomes the first manager, a node that controls the swarm. You can add more servers later."
             button={
               <DisabledReason reason={blocked}>
                 <Button onClick={create}>Create a swarm…</Button>
@@ -66,7 +66,7 @@ export function NoSwarmPage({ connection, onLookAgain }: ProblemPageProps) {
           />
           <Way
             title="Join a swarm"
-            words="With the address of one of its managers and a token from its Cluster page."
+            words="You need a manager’s address and a join token from that swarm’s Cluster page."
             button={
               <DisabledReason reason={blocked}>
                 <Button variant="default" onClick={join}>
@@ -76,17 +76,17 @@ export function NoSwarmPage({ connection, onLookAgain }: ProblemPageProps) {
             }
           />
           <Way
-            title="Set up several machines"
-            words="Looks at machines over SSH, finds what would go wrong, and makes one swarm of them step by step."
+            title="Set up several servers"
+            words="Swarmdeck checks your servers over SSH, reports any problems and joins them into one swarm."
             button={
               <Button variant="default" loading={setup.busy} onClick={() => void setup.start()}>
-                Set up machines…
+                Set up servers…
               </Button>
             }
           />
           <Way
-            title="Bring a swarm back"
-            words="From a copy of its Raft state, where all its managers are gone."
+            title="Restore a swarm"
+            words="If all managers are lost, recover the swarm from a backup of its Raft state."
             button={
               <DisabledReason reason={blocked}>
                 <Button variant="default" onClick={restore}>
@@ -110,8 +110,8 @@ interface WayProps {
 
 function Way({ title, words, button }: WayProps) {
   return (
-    <li className={classes.way}>
-      <div className={classes.wayWords}>
+    <li className={classes.choice}>
+      <div className={classes.choiceText}>
         <h3>{title}</h3>
         <p>{words}</p>
       </div>
@@ -119,8 +119,6 @@ function Way({ title, words, button }: WayProps) {
     </li>
   )
 }
-
-// Joins the connected engine to a swarm that exists: where a manager is, and the token that lets it in.
 
 export interface JoinDialogProps {
   readonly connection: Connection
@@ -154,7 +152,7 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
     >
       <TextInput
         label="Address of a manager"
-        description="Or paste the whole docker swarm join line here."
+        description="Or paste the full docker swarm join command."
         placeholder="10.0.0.11:2377"
         {...form.text('managers')}
         onPaste={paste}
@@ -164,17 +162,17 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
       />
       <PasswordInput
         label="Join token"
-        description="It decides whether this machine becomes a worker or a manager."
+        description="Determines whether this server becomes a manager, which controls the swarm, or a worker, which only runs tasks."
         placeholder="SWMTKN-1-…"
         {...form.text('joinToken')}
         onPaste={paste}
         autoComplete="off"
         visibilityToggleButtonProps={{ 'aria-label': 'Show the token' }}
       />
-      <div className={classes.two}>
+      <div className={classes.twoColumns}>
         <TextInput
-          label="Its own address"
-          description="Empty: the engine chooses."
+          label="Advertise address"
+          description="Leave empty to let Docker choose."
           {...form.text('advertiseAddr')}
           {...monoText}
         />
@@ -184,13 +182,11 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
   )
 }
 
-/** Never asked about nor run: the form waits while a field is wrong. */
+/** Used while the form is invalid. It is never previewed or run. */
 const placeholder: ActionInput = { kind: 'swarm.leave' }
 
-// The form that joins a swarm. The line that docker swarm join-token prints may be pasted whole. Pure.
-
 export interface JoinForm {
-  /** Addresses parted by commas or spaces; one is enough. */
+  /** One or more addresses, separated by commas or spaces. */
   readonly managers: string
   readonly joinToken: string
   readonly advertiseAddr: string
@@ -204,7 +200,7 @@ export const emptyJoin: JoinForm = {
   availability: 'active',
 }
 
-/** What a pasted `docker swarm join --token T A` says; null where it is no such line. */
+/** Parses `docker swarm join --token TOKEN ADDRESS`. Returns null for any other text. */
 export function joinLineOf(pasted: string): { readonly joinToken: string; readonly managers: string } | null {
   const match = /\bswarm\s+join\b.*?--token[\s=]+(\S+)\s+(\S+)/s.exec(pasted.replaceAll('\\\n', ' '))
   const [, joinToken, managers] = match ?? []
@@ -219,9 +215,9 @@ export function readJoin(form: JoinForm): Validated<ActionInput> {
     availability: form.availability,
     ...(form.advertiseAddr.trim() === '' ? {} : { advertiseAddr: form.advertiseAddr }),
   }
-  // As tokens are shown everywhere; the field takes them, because operations keep them so.
+  // The schema accepts masked tokens, because operations store them that way, so reject them here.
   if (form.joinToken.includes('…')) {
-    return { errors: { joinToken: 'This token is shortened: copy the whole one.' } }
+    return { errors: { joinToken: 'This token is masked. Paste the full token.' } }
   }
   return validateAction(wanted)
 }

@@ -1,4 +1,3 @@
-// The connected manager died: the others are at hand, before the first picture and over an old one.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -32,14 +31,14 @@ const answers = {
 const Early = () => <NoPictureYet picture={useCluster()} />
 const Late = () => <LinkBanner picture={useCluster()} />
 
-it('before the first picture they stand below the reason, without the one that died', async () => {
+it('lists the other managers if the first connection attempt fails', async () => {
   drawCluster(<Early />, { answers, picture: { connection: saved, link: down, synced: false, live: false } })
   await userEvent.click(await screen.findByRole('button', { name: 'Connect to node2…' }))
   expect(await screen.findByRole('textbox', { name: 'Host' })).toHaveValue('10.20.0.12')
   expect(screen.queryByRole('button', { name: 'Connect to node1…', hidden: true })).toBeNull()
 })
 
-it('over an old picture they are behind a button, once the link stays away', async () => {
+it('offers the other managers in the banner after repeated reconnect failures', async () => {
   const drawn = drawCluster(<Late />, {
     answers,
     picture: { connection: saved, link: cut(1), live: false },

@@ -1,4 +1,4 @@
-// The way past a connected manager that does not answer: the others, as last seen.
+// Offers the last known managers as alternatives when the connected one is not responding.
 import { Button, Popover } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { Connection } from '../../../../shared/model/connection.ts'
@@ -15,7 +15,7 @@ interface OtherManagersProps {
 }
 type KnownManager = Pick<ManagerOutlook, 'nodeId' | 'name' | 'address'>
 
-/** In the place of a page. Nothing where no other manager was ever seen. */
+/** The full-page variant. Renders nothing if no other manager is known. */
 export function OtherManagers({ connection }: OtherManagersProps) {
   const managers = useOthers(connection)
   if (managers.length === 0) return null
@@ -26,7 +26,7 @@ export function OtherManagers({ connection }: OtherManagersProps) {
   )
 }
 
-/** The same behind a button, where there is only one line. */
+/** The compact variant, for banners. */
 export function OtherManagersButton({ connection }: OtherManagersProps) {
   const managers = useOthers(connection)
   if (managers.length === 0) return null

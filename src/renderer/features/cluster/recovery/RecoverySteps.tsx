@@ -1,4 +1,4 @@
-// What to do about a lost quorum, in order: first what loses nothing, last what does.
+// Shows the recovery steps in order, each with its commands and action button.
 import { Button } from '@mantine/core'
 import { useNavigate } from 'react-router'
 import { assertNever } from '../../../../shared/errors.ts'
@@ -30,7 +30,7 @@ export function RecoverySteps({ connection, recovery }: RecoveryStepsProps) {
   const { steps, managers } = recovery
   if (steps.length === 0) return null
   return (
-    <Panel title="What to do, in order" flush>
+    <Panel title="Recovery steps" flush>
       <ol className={classes.steps}>
         {steps.map((step, index) => (
           <li
@@ -38,10 +38,10 @@ export function RecoverySteps({ connection, recovery }: RecoveryStepsProps) {
             className={classes.step}
             data-last-resort={step.kind === 'force' || undefined}
           >
-            <div className={classes.stepWords}>
+            <div className={classes.stepText}>
               <h3>{step.title}</h3>
               <p>{step.detail}</p>
-              <CommandLine commands={step.commands} label={`Commands of: ${step.title}`} />
+              <CommandLine commands={step.commands} label={`Commands for: ${step.title}`} />
             </div>
             <StepButton connection={connection} step={step} manager={managers[step.manager ?? -1]} />
           </li>
@@ -67,7 +67,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
       <ForceNew
         connectionId={connection.id}
         control={control}
-        // What is to be done with the other machines stands there, once this one decides alone.
+        // The recovery page then explains what to do with the other nodes.
         onAccepted={() => void navigate(address.recovery(connection.id))}
       />
     ))
@@ -113,7 +113,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
       return (
         <DisabledReason reason={blocked}>
           <Button variant="default" loading={setup.busy} onClick={() => void setup.start(connection.id)}>
-            Add machines…
+            Add servers…
           </Button>
         </DisabledReason>
       )
@@ -140,7 +140,7 @@ function ForceNew({ connectionId, control, onAccepted }: ForceNewProps) {
       control={control}
       confirm="Force new cluster"
       usualAddress=""
-      keyNote="Only where autolock is on. Empty: the one that is kept here."
+      keyNote="Needed only if autolock is on. Leave empty to use the saved key."
       onAccepted={() => {
         control.close()
         onAccepted()
@@ -149,15 +149,14 @@ function ForceNew({ connectionId, control, onAccepted }: ForceNewProps) {
   )
 }
 
-// Starts the engine of a manager whose machine answers, or restarts one that takes no part in the swarm; over its link. Says
-// how that went the last time.
+// Starts or restarts Docker on a manager, and shows the result of the last attempt.
 
 interface StartEngineProps {
   readonly connection: Connection
   readonly manager: ManagerOutlook
 }
 
-/** Nothing where there is no link to run it over. */
+/** Renders nothing if there is no connection to the node. */
 function StartEngine({ connection, manager }: StartEngineProps) {
   const blocked = useBlockedWithoutSwarm()
   const act = useAct(connection.id)
@@ -171,7 +170,7 @@ function StartEngine({ connection, manager }: StartEngineProps) {
   const outcome = last === undefined ? null : outcomeOf(last)
   return (
     <>
-      <DisabledReason reason={blocked ?? (isStarting ? 'Its engine is being started' : null)}>
+      <DisabledReason reason={blocked ?? (isStarting ? 'Docker is starting' : null)}>
         <Button
           size="xs"
           loading={isStarting}
@@ -184,7 +183,7 @@ function StartEngine({ connection, manager }: StartEngineProps) {
             })
           }
         >
-          {restart ? 'Restart engine…' : 'Start engine…'}
+          {restart ? 'Restart Docker…' : 'Start Docker…'}
         </Button>
       </DisabledReason>
       {outcome !== null && (
@@ -196,6 +195,5 @@ function StartEngine({ connection, manager }: StartEngineProps) {
   )
 }
 
-/** How the last try stands, as long as the manager still needs one. */
 const outcomeOf = ({ state, detail, error }: Operation): string =>
   state === 'failed' ? (error?.message ?? detail) : detail

@@ -1,4 +1,4 @@
-// Which managers of a swarm are up, and what brings a majority of them back. Looks again by itself.
+// Shows which managers are up and how to restore quorum.
 import { useQuery } from '@tanstack/react-query'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
@@ -21,13 +21,13 @@ import { RecoverySteps } from './RecoverySteps.tsx'
 import { Situation, type SituationProps } from './Situation.tsx'
 import classes from './Recovery.module.css'
 
-/** Machines come back by themselves; milliseconds. */
+/** Managers can recover without user action, so keep polling. */
 const againMs = 4_000
 
 export interface RecoveryViewProps extends ProblemPageProps {
-  /** Stands in the place of a page, because the swarm itself said so. */
+  /** True if Docker has already reported that quorum is lost. */
   readonly isKnownLost?: boolean
-  /** Why there is no cluster to show, where that is not the lost quorum. */
+  /** Set if the cluster failed to load for a reason other than lost quorum. */
   readonly problem?: AppErrorData
 }
 
@@ -40,7 +40,7 @@ export function RecoveryView({ connection, onLookAgain, isKnownLost = true, prob
   const refused = (data?.managers ?? []).filter(({ state }) => state === 'loginRefused')
   const look = async () => {
     onLookAgain()
-    // A login that was refused is offered again only by hand: machines shut out whoever fails too often.
+    // Retry rejected logins only on request, because servers may ban clients after repeated failures.
     await Promise.allSettled(
       refused.map(({ nodeId }) => client.nodes.testLink({ connectionId: connection.id, node: nodeId })),
     )
@@ -55,11 +55,11 @@ export function RecoveryView({ connection, onLookAgain, isKnownLost = true, prob
       onLookAgain={look}
     >
       {problem !== undefined && <ErrorNotice error={problem} />}
-      {data === undefined && error === null && <LoadingRows label="Asking each manager" rows={6} />}
+      {data === undefined && error === null && <LoadingRows label="Checking each manager" rows={6} />}
       {error !== null && (
         <ErrorNotice
           error={errorData(error)}
-          title="The managers could not be asked."
+          title="The managers could not be checked."
           onRetry={() => void look()}
         />
       )}
@@ -72,25 +72,29 @@ export function RecoveryView({ connection, onLookAgain, isKnownLost = true, prob
 /** @param quorum null while it is not known */
 function headOf(name: string, quorum: boolean | null): Pick<SituationProps, 'status' | 'title' | 'why'> {
   if (quorum === null) {
-    return { status: 'busy', title: `The managers of ${name}`, why: 'Each of them is asked over its link.' }
+    return {
+      status: 'busy',
+      title: `Managers of ${name}`,
+      why: 'Swarmdeck is checking each manager directly.',
+    }
   }
   return quorum
     ? {
         status: 'ok',
-        title: `${name} has its quorum`,
-        why: 'A majority of the managers is up, so the swarm decides and heals by itself.',
+        title: `${name} has quorum`,
+        why: 'A majority of the managers is up, so the swarm accepts changes and replaces failed tasks.',
       }
     : {
         status: 'bad',
-        title: `${name} has lost its quorum`,
-        why: 'Running tasks keep running, but nothing can be changed and failed tasks are not replaced until a majority of the managers is up again.',
+        title: `${name} has lost quorum`,
+        why: 'Quorum means that a majority of the managers is up. Until it is restored, existing tasks keep running, but nothing can be changed and failed tasks are not replaced.',
       }
 }
 
 const troubleHead = (name: string): Pick<SituationProps, 'status' | 'title' | 'why'> => ({
   status: 'bad',
   title: `${name} cannot be shown`,
-  why: 'Its engine answers, but gives no cluster to show. What its managers say tells whether one of them has to be mended.',
+  why: 'Docker is responding, but did not return the cluster state. Check the managers below for problems.',
 })
 
 function Managers({
@@ -124,7 +128,7 @@ function Managers({
             id: keyOf(each),
             name: shortNames.get(keyOf(each)) ?? '',
             leader: false,
-            // Where the swarm decides, one that merely cannot be asked from here is not called lost.
+            // With quorum, a manager that Swarmdeck cannot check is probably still up.
             reachable: isUp(each) || (quorum && ['unknown', 'loginRefused'].includes(each.state)),
             note: isUp(each) ? 'up' : '?',
           }))}
@@ -136,5 +140,5 @@ function Managers({
   )
 }
 
-/** Of some only the address is known. */
+/** Some managers have no known node ID. */
 const keyOf = ({ nodeId, address }: ManagerOutlook): string => `${nodeId} ${address}`

@@ -1,4 +1,4 @@
-// A page for an engine whose swarm is not there or not well: what it is, why, and what can be done, instead of the cluster.
+// The layout for pages that replace the cluster view when the swarm is missing or unhealthy.
 import { Button } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
@@ -11,11 +11,9 @@ import classes from './Recovery.module.css'
 export interface SituationProps {
   readonly connection: Connection
   readonly status: Status
-  /** One sentence: the page's `h1`. */
   readonly title: string
-  /** Why, and what that means. */
   readonly why: ReactNode
-  /** The button turns until it has looked. */
+  /** The button shows a spinner until this resolves. */
   readonly onLookAgain: () => Promise<void> | void
   readonly children: ReactNode
 }
@@ -40,7 +38,7 @@ export function Situation({ connection, status, title, why, onLookAgain, childre
             leftSection={<IconRefresh size={15} stroke={1.6} aria-hidden />}
             onClick={() => void look()}
           >
-            Look again
+            Check again
           </Button>
           {!connection.demo && (
             <Button variant="default" onClick={() => dialogs.edit(connection)}>
@@ -49,7 +47,7 @@ export function Situation({ connection, status, title, why, onLookAgain, childre
           )}
         </div>
       </header>
-      <p className={classes.why}>{why}</p>
+      <p className={classes.description}>{why}</p>
       {children}
     </div>
   )

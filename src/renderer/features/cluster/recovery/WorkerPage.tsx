@@ -1,4 +1,4 @@
-// The engine is a worker: its managers, as it knows them, and the ways to one of them; or leaving.
+// Shown if the connected node is a worker. Offers to connect to one of its managers or leave the swarm.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
@@ -27,14 +27,12 @@ export function WorkerPage({ connection, onLookAgain }: ProblemPageProps) {
         await refetch()
       }}
     >
-      <Panel title="Its managers" {...(data === undefined ? {} : { count: data.managers.length })} flush>
-        {data === undefined && error === null && (
-          <LoadingRows label="Asking which managers it knows" rows={3} />
-        )}
+      <Panel title="Managers" {...(data === undefined ? {} : { count: data.managers.length })} flush>
+        {data === undefined && error === null && <LoadingRows label="Loading managers" rows={3} />}
         {data === undefined && error !== null && (
           <ErrorNotice
             error={errorData(error)}
-            title="Its managers could not be read."
+            title="The managers could not be loaded."
             onRetry={() => void refetch()}
           />
         )}
@@ -43,7 +41,7 @@ export function WorkerPage({ connection, onLookAgain }: ProblemPageProps) {
       <div className={classes.row}>
         <LeaveButton force={false} />
         <span className={typography.note}>
-          Its tasks move to other nodes; a manager then lists it as down until it is removed there.
+          Its tasks move to other nodes. The swarm lists this node as down until you remove it.
         </span>
       </div>
     </Situation>

@@ -1,10 +1,9 @@
-// The address that a new node tells the others, as far as the connection gives it away. Pure.
 import type { Connection } from '../../../../shared/model/connection.ts'
 
 /**
- * The address to offer: what the connection is reached at, where that is one of the machine's own (it may be that of a
- * router before it); else the machine's first. Empty where nothing is known.
- * @param own the machine's addresses, the likeliest first; none where they are not known
+ * Prefers the connection's address if the host has it, since it could belong to a router instead. Otherwise,
+ * uses the host's first address. Returns an empty string if there is no candidate.
+ * @param hostAddresses most likely first, or empty if unknown
  */
 export function advertiseOf({ endpoint }: Pick<Connection, 'endpoint'>, own: readonly string[]): string {
   const reached = endpoint.kind === 'ssh' || endpoint.kind === 'tls' ? endpoint.host : ''
@@ -17,7 +16,7 @@ const isAddress = (host: string): boolean =>
   /^\d{1,3}(\.\d{1,3}){3}$/.test(host) || /^\[?[0-9a-f:]*:[0-9a-f:.]*\]?$/i.test(host)
 const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1'
 
-/** `10.0.0.11:2377` and `[fd00::1]:2377` without the port. */
+/** Strips the port from `10.0.0.11:2377` or `[fd00::1]:2377`. */
 export function hostOf(address: string): string {
   const bracketed = /^\[(.+)\](?::\d+)?$/.exec(address)
   if (bracketed !== null) return bracketed[1] ?? address

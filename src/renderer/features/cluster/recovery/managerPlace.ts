@@ -1,9 +1,9 @@
-// The way to another manager, derived from that of the connection at hand. Pure.
+// Derives connection settings for another manager from the current connection.
 import type { Connection, FoundPlace } from '../../../../shared/model/connection.ts'
 import type { ManagerOutlook } from '../../../../shared/model/swarm.ts'
 import { hostOf } from './advertise.ts'
 
-/** What the address form is filled with: the same login, the manager's address. */
+/** Prefills the connection form with the same login and the manager's address. */
 export function managerPlace(
   { name, endpoint }: Connection,
   manager: Pick<ManagerOutlook, 'name' | 'address'>,
@@ -26,7 +26,6 @@ export function managerPlace(
   }
 }
 
-/** A saved connection that already leads to this address. */
 export const savedFor = (connections: readonly Connection[], address: string): Connection | null =>
   connections.find(
     ({ endpoint }) =>

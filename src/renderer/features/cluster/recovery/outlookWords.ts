@@ -1,4 +1,4 @@
-// How a manager stands while nobody leads, in a glyph and a word; and where quorum stands. Pure.
+// Labels for manager states and quorum on the recovery page.
 import type { ManagerOutlook, Recovery } from '../../../../shared/model/swarm.ts'
 import type { StatusAndWord } from '../../../ui/status.ts'
 import { formatPlural } from '../../../ui/format.ts'
@@ -7,26 +7,23 @@ const words: Readonly<Record<ManagerOutlook['state'], StatusAndWord>> = {
   connected: { status: 'ok', word: 'This connection' },
   running: { status: 'ok', word: 'Up' },
   locked: { status: 'hold', word: 'Locked' },
-  engineDown: { status: 'bad', word: 'Engine down' },
-  partDown: { status: 'bad', word: 'Takes no part' },
+  engineDown: { status: 'bad', word: 'Docker down' },
+  partDown: { status: 'bad', word: 'Dropped out' },
   expired: { status: 'bad', word: 'Certificate expired' },
   otherSwarm: { status: 'warn', word: 'Not in this swarm' },
-  unreachable: { status: 'bad', word: 'Out of reach' },
+  unreachable: { status: 'bad', word: 'Unreachable' },
   loginRefused: { status: 'warn', word: 'Login refused' },
   unknown: { status: 'idle', word: 'Unknown' },
 }
 
 export const outlookStatus = (state: ManagerOutlook['state']): StatusAndWord => words[state]
 
-/** Whether it takes part in decisions. */
+/** True if the manager can count toward quorum. */
 export const isUp = ({ state }: ManagerOutlook): boolean => state === 'connected' || state === 'running'
 
-/**
- * As in `1 of 3 managers is up; 2 are needed to decide anything.` While the swarm decides, only what was heard from here
- * is told: a manager without a link to ask it may well be up.
- */
+/** With quorum, reports only how many managers Swarmdeck can reach, because the others may still be up. */
 export function quorumSentence({ managers, needed, up, quorum }: Recovery): string {
   const of = `${up} of ${formatPlural(managers.length, 'manager')}`
-  if (quorum) return `The swarm has a leader. ${of} ${up === 1 ? 'is' : 'are'} seen from here.`
-  return `${of} ${up === 1 ? 'is' : 'are'} up; ${needed} ${needed === 1 ? 'is' : 'are'} needed to decide anything.`
+  if (quorum) return `The swarm has a leader. ${of} ${up === 1 ? 'is' : 'are'} reachable from Swarmdeck.`
+  return `${of} ${up === 1 ? 'is' : 'are'} up; ${needed} ${needed === 1 ? 'is' : 'are'} needed for quorum.`
 }

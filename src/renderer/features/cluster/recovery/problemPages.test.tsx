@@ -1,4 +1,4 @@
-// What stands in the place of the pages where there is no swarm to show: create or join one, unlock, reach a manager.
+// The pages shown when a node is not in a swarm, is a worker, is locked or has lost quorum.
 import { cleanup, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -52,20 +52,18 @@ const confirm = async (name: string) => {
   await userEvent.click(button)
 }
 
-describe('an engine in no swarm', () => {
-  it('offers every way into one', async () => {
+describe('a server that is not in a swarm', () => {
+  it('offers to create, join, set up or restore a swarm', async () => {
     show('swarm.none')
-    expect(screen.getByRole('heading', { level: 1, name: 'This engine is in no swarm' })).toBeVisible()
+    expect(screen.getByRole('heading', { level: 1, name: 'This server is not in a swarm' })).toBeVisible()
     expect(screen.getAllByRole('heading', { level: 3 })).toHaveLength(4)
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('becomes a swarm with the address it is reached at, though there is none to show yet', async () => {
+  it('creates a swarm that advertises the address of the connection', async () => {
     const drawn = show('swarm.none')
     await press('Create a swarm…')
-    expect(await screen.findByRole('combobox', { name: /Address that the other nodes/ })).toHaveValue(
-      '10.20.0.11',
-    )
+    expect(await screen.findByRole('combobox', { name: /Advertise address/ })).toHaveValue('10.20.0.11')
     await screen.findByText('Something follows.')
     expect(await accessibilityFindings()).toEqual([])
     await confirm('Create swarm')
@@ -75,10 +73,10 @@ describe('an engine in no swarm', () => {
     await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
   })
 
-  it('offers the addresses that the machine has, and keeps what was typed', async () => {
+  it('suggests the addresses of the host without overwriting user input', async () => {
     show('swarm.none', { 'swarm.addresses': () => ['10.0.0.5', '192.168.7.5'] }, { endpoint: over('node1') })
     await press('Create a swarm…')
-    const field = await screen.findByRole('combobox', { name: /Address that the other nodes/ })
+    const field = await screen.findByRole('combobox', { name: /Advertise address/ })
     await waitFor(() => expect(field).toHaveValue('10.0.0.5'))
     await userEvent.clear(field)
     expect(field).toHaveValue('')
@@ -88,12 +86,12 @@ describe('an engine in no swarm', () => {
     ])
   })
 
-  it('refuses at the field what is no address, and asks nothing meanwhile', async () => {
+  it('shows a field error for an invalid address and requests no preview', async () => {
     const drawn = show('swarm.none', {}, { endpoint: over('node1.example.com') })
     await press('Create a swarm…')
-    const field = await screen.findByRole('combobox', { name: /Address that the other nodes/ })
+    const field = await screen.findByRole('combobox', { name: /Advertise address/ })
     expect(field).toHaveValue('')
-    // At once: on a busy machine, a preview would be asked for the beginning
+    // Paste instead of typing. On a slow test runner, a valid prefix would trigger a preview.
     await userEvent.click(field)
     await userEvent.paste('http://x')
     expect(await screen.findByText(/An address holds no spaces or slashes/)).toBeVisible()
@@ -101,7 +99,7 @@ describe('an engine in no swarm', () => {
     expect(drawn.inputsOf('actions.preview')).toEqual([])
   })
 
-  it('shows the key of a swarm made with autolock before it lets go', async () => {
+  it('shows the unlock key before closing if autolock is on', async () => {
     const drawn = show('swarm.none', { 'swarm.unlockKey': () => ({ key }) })
     await press('Create a swarm…')
     await userEvent.click(await screen.findByRole('switch', { name: /Autolock/ }))
@@ -111,7 +109,7 @@ describe('an engine in no swarm', () => {
     expect(screen.getByRole('button', { name: 'Close' })).toBeDisabled()
   })
 
-  it('joins with a pasted line; its token is neither shown nor kept', async () => {
+  it('joins with a pasted command without showing or caching the token', async () => {
     const user = userEvent.setup()
     const drawn = show('swarm.none')
     await press('Join a swarm…')
@@ -130,7 +128,7 @@ describe('an engine in no swarm', () => {
     )
   })
 
-  it('says which token is none', async () => {
+  it('rejects a malformed token', async () => {
     show('swarm.none')
     await press('Join a swarm…')
     await userEvent.type(await screen.findByLabelText(/Join token/), 'abc')
@@ -138,7 +136,7 @@ describe('an engine in no swarm', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('makes no new swarm while another is being brought back there', async () => {
+  it('disables create, join and restore during a recovery', async () => {
     const drawn = show('swarm.none')
     drawn.operate(operation({ action: { kind: 'swarm.forceNew' } }))
     for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore a backup…']) {
@@ -150,7 +148,7 @@ describe('an engine in no swarm', () => {
     }
   })
 
-  it('is left as it is by a read-only connection, and says why', async () => {
+  it('disables changes with a reason on a read-only connection', async () => {
     show('swarm.none', {}, { readOnly: true })
     for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore a backup…']) {
       const button = screen.getByRole('button', { name })
@@ -173,7 +171,7 @@ describe('a worker', () => {
     }),
   ]
 
-  it('names its managers and opens the way to one with the login at hand', async () => {
+  it('lists its managers and offers to connect to one with the current login', async () => {
     show(
       'swarm.notManager',
       { 'swarm.recovery': () => recovery({ managers, steps: [], quorum: true }) },
@@ -195,16 +193,16 @@ describe('a worker', () => {
     await waitFor(() => expect(ran(drawn)).toMatchObject([{ action: { kind: 'swarm.leave', force: false } }]))
   })
 
-  it('says so where it does not know its managers', async () => {
+  it('shows an error if its managers cannot be loaded', async () => {
     show('swarm.notManager', {
       'swarm.recovery': () => Promise.reject(new AppError('engine.invalid', 'No list.')),
     })
-    expect(await screen.findByText('Its managers could not be read.')).toBeVisible()
+    expect(await screen.findByText('The managers could not be loaded.')).toBeVisible()
   })
 })
 
 describe('a locked manager', () => {
-  it('is unlocked with the typed key, which is gone from the page then', async () => {
+  it('is unlocked with the entered key, which is then cleared', async () => {
     const drawn = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => false })
     const field = await screen.findByLabelText('Unlock key')
     expect(field).toHaveAttribute('type', 'password')
@@ -220,15 +218,15 @@ describe('a locked manager', () => {
     expect(drawn.looked()).toBe(1)
   })
 
-  it('is unlocked with the kept key without showing it', async () => {
+  it('is unlocked with the saved key without showing it', async () => {
     const drawn = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true })
-    await userEvent.click(await screen.findByRole('button', { name: 'Unlock with the kept key' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Unlock with the saved key' }))
     await waitFor(() =>
       expect(ran(drawn)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock' } }]),
     )
   })
 
-  it('says which key is wrong, and keeps what was typed to correct it', async () => {
+  it('reports an incorrect key and keeps the input', async () => {
     show('swarm.locked', {
       'swarm.hasKeptUnlockKey': () => false,
       'actions.run': () => Promise.reject(new AppError('swarm.unlockKeyWrong', 'This key does not fit.')),
@@ -240,7 +238,7 @@ describe('a locked manager', () => {
     expect(screen.getByLabelText('Unlock key')).toHaveValue(key)
   })
 
-  it('leaves only by the typed name, which main is told too: it may be the last one', async () => {
+  it('requires and sends the typed name to leave, since it may be the last manager', async () => {
     const drawn = show('swarm.locked', {
       'swarm.hasKeptUnlockKey': () => false,
       'actions.preview': () => preview({ title: 'Go on?', confirm: 'Go on', typedName: 'prod' }),
@@ -255,9 +253,9 @@ describe('a locked manager', () => {
     )
   })
 
-  it('stays locked to a read-only connection, and says why', async () => {
+  it('cannot be unlocked on a read-only connection', async () => {
     const drawn = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true }, { readOnly: true })
-    const button = await screen.findByRole('button', { name: 'Unlock with the kept key' })
+    const button = await screen.findByRole('button', { name: 'Unlock with the saved key' })
     expect(button).toHaveAccessibleDescription('This connection is read-only')
     await userEvent.click(button)
     expect(ran(drawn)).toEqual([])
@@ -265,13 +263,11 @@ describe('a locked manager', () => {
 })
 
 describe('a lost quorum', () => {
-  it('shows who is up and what to do, in order, the last resort last', async () => {
+  it('shows manager status and the recovery steps in order', async () => {
     show('swarm.noQuorum', { 'swarm.recovery': () => recovery() }, { name: 'prod' })
-    expect(await screen.findByRole('heading', { level: 1, name: 'prod has lost its quorum' })).toBeVisible()
-    expect(await screen.findByText('1 of 3 managers is up; 2 are needed to decide anything.')).toBeVisible()
-    const steps = within(screen.getByRole('region', { name: 'What to do, in order' })).getAllByRole(
-      'listitem',
-    )
+    expect(await screen.findByRole('heading', { level: 1, name: 'prod has lost quorum' })).toBeVisible()
+    expect(await screen.findByText('1 of 3 managers is up; 2 are needed for quorum.')).toBeVisible()
+    const steps = within(screen.getByRole('region', { name: 'Recovery steps' })).getAllByRole('listitem')
     expect(steps.map((step) => within(step).getByRole('heading').textContent)).toEqual([
       'Start the engine on node2',
       'Restore a backup',
@@ -281,16 +277,16 @@ describe('a lost quorum', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('is looked at again on request', async () => {
+  it('is checked again on request', async () => {
     const drawn = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
     await screen.findByText(/managers is up/)
     const before = drawn.inputsOf('swarm.recovery').length
-    await press('Look again')
+    await press('Check again')
     await waitFor(() => expect(drawn.inputsOf('swarm.recovery').length).toBeGreaterThan(before))
     expect(drawn.looked()).toBe(1)
   })
 
-  it('forces a new cluster only after the typed name, and then goes where the rest is said', async () => {
+  it('requires the typed name to force a new cluster, then opens the recovery page', async () => {
     const drawn = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery(),
       'actions.preview': () =>
@@ -313,12 +309,12 @@ describe('a lost quorum', () => {
     await waitFor(() => expect(drawn.path()).toBe('/c/c1/cluster/recovery'))
   })
 
-  it('starts the engine of a manager over its link after asking, and says how that went', async () => {
+  it('starts Docker on a manager after confirmation and shows the result', async () => {
     const drawn = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery(),
       'actions.preview': () => preview({ title: 'Start the engine of node2?', confirm: 'Start engine' }),
     })
-    await userEvent.click(await screen.findByRole('button', { name: 'Start engine…' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Start Docker…' }))
     await confirm('Start engine')
     const action = { kind: 'swarm.startEngine', node: 'n2', name: 'node2' } as const
     await waitFor(() => expect(ran(drawn)).toEqual([{ connectionId: 'c1', action }]))
@@ -329,9 +325,9 @@ describe('a lost quorum', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('starts no engine from a read-only connection, and restarts one that runs without its part in the swarm', async () => {
+  it('disables starting Docker when read-only, and offers a restart for a node that dropped out', async () => {
     show('swarm.noQuorum', { 'swarm.recovery': () => recovery() }, { readOnly: true })
-    expect(await screen.findByRole('button', { name: 'Start engine…' })).toHaveAccessibleDescription(
+    expect(await screen.findByRole('button', { name: 'Start Docker…' })).toHaveAccessibleDescription(
       'This connection is read-only',
     )
     const [, second] = recovery().managers
@@ -340,13 +336,13 @@ describe('a lost quorum', () => {
     const drawn = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery({ managers: [manager(), manager(broken)] }),
     })
-    await userEvent.click(await screen.findByRole('button', { name: 'Restart engine…' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Restart Docker…' }))
     await confirm('Go on')
     const action = { kind: 'swarm.startEngine', node: 'n2', name: 'node2', restart: true }
     await waitFor(() => expect(ran(drawn)).toEqual([{ connectionId: 'c1', action }]))
   })
 
-  it('begins nothing else while a new cluster is being forced', async () => {
+  it('disables other recovery actions while a new cluster is being forced', async () => {
     const drawn = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
     await screen.findByText(/managers is up/)
     drawn.operate(operation({ action: { kind: 'swarm.forceNew' } }))
@@ -358,26 +354,26 @@ describe('a lost quorum', () => {
     expect(screen.getByRole('button', { name: 'Restore a backup…' })).toHaveAttribute('aria-disabled', 'true')
   })
 
-  it('says so where the managers cannot be asked', async () => {
+  it('shows an error if the managers cannot be checked', async () => {
     show('swarm.noQuorum', {
       'swarm.recovery': () => Promise.reject(new AppError('engine.invalid', 'No answer.')),
     })
-    expect(await screen.findByText('The managers could not be asked.')).toBeVisible()
+    expect(await screen.findByText('The managers could not be checked.')).toBeVisible()
     expect(screen.getByRole('button', { name: 'Retry' })).toBeVisible()
   })
 })
 
-it('a manager whose part in the swarm does not run: why, and the way to a restore', async () => {
+it('shows the error and offers a restore for a manager that dropped out of its swarm', async () => {
   const drawn = show('engine.failed', { 'swarm.recovery': () => recovery() }, { name: 'prod' })
   expect(screen.getByRole('heading', { level: 1, name: 'prod cannot be shown' })).toBeVisible()
   expect(screen.getByRole('alert')).toHaveTextContent('The engine says so.')
   expect(await screen.findByRole('button', { name: 'Restore a backup…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
-  await press('Look again')
+  await press('Check again')
   expect(drawn.looked()).toBe(1)
 })
 
-it('any other trouble is said as it is, with the way to the connection', async () => {
+it('shows any other error with a retry button', async () => {
   const drawn = show('timeout', {}, { name: 'prod' })
   expect(screen.getByText('prod cannot be shown.')).toBeVisible()
   await press('Read again')

@@ -1,4 +1,3 @@
-// The forms and words for an engine without a swarm: what is read of what was typed, and where another manager is.
 import { describe, expect, it } from 'vitest'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import { advertiseOf, hostOf } from './advertise.ts'
@@ -19,7 +18,7 @@ const ssh = (host: string) => ({
 })
 
 describe('creating a swarm', () => {
-  it('offers the address that the connection goes to, where it is one', () => {
+  it('suggests the connection host if it is a non-loopback IP address', () => {
     expect(advertiseOf({ endpoint: ssh('10.20.0.11') }, [])).toBe('10.20.0.11')
     expect(advertiseOf({ endpoint: ssh('fd00::11') }, [])).toBe('fd00::11')
     expect(advertiseOf({ endpoint: ssh('node1.example.com') }, [])).toBe('')
@@ -27,7 +26,7 @@ describe('creating a swarm', () => {
     expect(advertiseOf(connection(), [])).toBe('')
   })
 
-  it('offers what is the machine’s own, where a router or a name stands before it', () => {
+  it('suggests an address of the server if the connection uses NAT or a hostname', () => {
     const own = ['10.20.0.11', '192.168.7.5']
     expect(advertiseOf({ endpoint: ssh('192.168.7.5') }, own)).toBe('192.168.7.5')
     expect(advertiseOf({ endpoint: ssh('203.0.113.9') }, own)).toBe('10.20.0.11')
@@ -35,7 +34,7 @@ describe('creating a swarm', () => {
     expect(advertiseOf(connection(), own)).toBe('10.20.0.11')
   })
 
-  it('leaves to the engine what was left empty', () => {
+  it('omits empty fields so that Docker uses its defaults', () => {
     expect(readInit({ ...emptyInit, advertiseAddr: '10.0.0.1' })).toEqual({
       data: {
         kind: 'swarm.init',
@@ -47,7 +46,7 @@ describe('creating a swarm', () => {
     })
   })
 
-  it('takes pools parted by commas or spaces', () => {
+  it('accepts pools separated by commas or spaces', () => {
     const read = readInit({
       ...emptyInit,
       advertiseAddr: '10.0.0.1',
@@ -63,9 +62,13 @@ describe('creating a swarm', () => {
     [{ advertiseAddr: '' }, 'advertiseAddr', 'Enter an address.'],
     [{ advertiseAddr: 'http://x' }, 'advertiseAddr', /holds no spaces or slashes/],
     [{ dataPathPort: '80' }, 'dataPathPort', /between 1024 and 49151/],
-    [{ pools: '10.0.0.0' }, 'defaultAddrPool', '10.0.0.0 is no pool: it reads like 10.0.0.0/8.'],
+    [
+      { pools: '10.0.0.0' },
+      'defaultAddrPool',
+      '10.0.0.0 is not a valid pool. Use CIDR notation, such as 10.0.0.0/8.',
+    ],
     [{ subnetSize: '99' }, 'subnetSize', 'At most 32.'],
-  ])('refuses %o at its field', (part, field, reason) => {
+  ])('rejects %o with a field error', (part, field, reason) => {
     const read = readInit({ ...emptyInit, advertiseAddr: '10.0.0.1', ...part })
     expect(read.errors?.[field]).toEqual(typeof reason === 'string' ? reason : expect.stringMatching(reason))
   })
@@ -74,7 +77,7 @@ describe('creating a swarm', () => {
 describe('joining a swarm', () => {
   const token = 'SWMTKN-1-abc123-def456'
 
-  it('takes the whole line that docker prints', () => {
+  it('parses the join command that Docker prints', () => {
     expect(joinLineOf(`    docker swarm join --token ${token} 10.0.0.1:2377\n`)).toEqual({
       joinToken: token,
       managers: '10.0.0.1:2377',
@@ -92,9 +95,9 @@ describe('joining a swarm', () => {
 
   it.each([
     [{ managers: '' }, 'remoteAddrs', 'Enter the address of a manager.'],
-    [{ joinToken: 'SWMTKN-1-abc1…def4' }, 'joinToken', 'This token is shortened: copy the whole one.'],
+    [{ joinToken: 'SWMTKN-1-abc1…def4' }, 'joinToken', 'This token is masked. Paste the full token.'],
     [{ joinToken: 'SWMTKN-1-abc' }, 'joinToken', 'A join token reads SWMTKN-1-… with two parts after it.'],
-  ])('refuses %o at its field', (part, field, reason) => {
+  ])('rejects %o with a field error', (part, field, reason) => {
     const read = readJoin({ ...emptyJoin, managers: '10.0.0.1', joinToken: token, ...part })
     expect(read.errors?.[field]).toBe(reason)
   })
@@ -106,11 +109,11 @@ describe('another manager', () => {
     ['[fd00::1]:2377', 'fd00::1'],
     ['fd00::1', 'fd00::1'],
     ['node1', 'node1'],
-  ])('at %s is reached at %s', (address, host) => {
+  ])('with address %s has host %s', (address, host) => {
     expect(hostOf(address)).toBe(host)
   })
 
-  it('is reached with the login of the connection at hand', () => {
+  it('uses the login of the current connection', () => {
     const place = managerPlace(
       connection({ endpoint: ssh('10.0.0.9') }),
       manager({ address: '10.0.0.1:2377' }),
@@ -118,21 +121,21 @@ describe('another manager', () => {
     expect(place.endpoint).toEqual(ssh('10.0.0.1'))
   })
 
-  it('is known where a saved connection leads there', () => {
+  it('is matched to a saved connection with the same host', () => {
     const saved = connection({ id: 'c2', endpoint: ssh('10.0.0.1') })
     expect(savedFor([connection(), saved], '10.0.0.1:2377')).toBe(saved)
     expect(savedFor([saved], '10.0.0.2:2377')).toBeNull()
   })
 })
 
-it('while the swarm decides, only what is seen from here is told', () => {
+it('reports only the reachable managers if the swarm has quorum', () => {
   expect(quorumSentence(recovery({ quorum: true, up: 1 }))).toBe(
-    'The swarm has a leader. 1 of 3 managers is seen from here.',
+    'The swarm has a leader. 1 of 3 managers is reachable from Swarmdeck.',
   )
 })
 
-it('quorum is said with what is up and what is needed', () => {
+it('reports how many managers are up and how many quorum needs', () => {
   expect(quorumSentence(recovery({ up: 1, needed: 2 }))).toBe(
-    '1 of 3 managers is up; 2 are needed to decide anything.',
+    '1 of 3 managers is up; 2 are needed for quorum.',
   )
 })

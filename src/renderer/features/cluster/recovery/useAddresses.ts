@@ -1,4 +1,4 @@
-// The addresses of the machine at hand that could be advertised, and which one to offer.
+// Lists the connected host's addresses and suggests one to advertise.
 import { useQuery } from '@tanstack/react-query'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -6,14 +6,14 @@ import { keys } from '../../../api/queries.ts'
 import { advertiseOf } from './advertise.ts'
 
 export interface Addresses {
-  /** The likeliest first; none where they are not known. */
+  /** Most likely first. Empty if unknown. */
   readonly own: readonly string[]
   readonly offered: string
 }
 
 const none: readonly string[] = []
 
-/** A machine that does not tell is no error: the user types the address then. */
+/** Errors are ignored, because the user can type the address instead. */
 export function useAddresses(connection: Connection): Addresses {
   const client = useClient()
   const { data } = useQuery({

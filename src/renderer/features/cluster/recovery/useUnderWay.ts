@@ -1,8 +1,8 @@
-// What takes a machine from one swarm to another at this moment. Meanwhile its engine may be in none, with all that it knew
-// still there: a new swarm would erase that.
+// During a restore or forced new cluster, Docker may be outside any swarm with its state still on disk. Creating
+// a swarm at that point would erase the state.
 import { useSwarmOperations } from '../useSwarmDetails.ts'
 
-/** Why nothing else is begun meanwhile; null: nothing is under way. */
+/** Returns the reason to disable other actions, or null if no recovery is running. */
 export function useUnderWay(connectionId: string): string | null {
   const running = useSwarmOperations(connectionId).find((each) => each.state === 'running')
   switch (running?.action.kind) {
