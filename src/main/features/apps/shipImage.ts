@@ -184,7 +184,7 @@ function inShort(error: unknown): string {
   if (error.code.startsWith('ssh.hostKey')) return 'its host key is not trusted yet'
   if (/^ssh\.(?:auth|secret|passphrase)/.test(error.code)) return 'its credentials are missing'
   if (/^(?:ssh|link|nodeLink)\./.test(error.code)) return 'it cannot be reached'
-  return error.message.replace(/^The image \S+ cannot be pulled there: /, '').replace(/\.$/, '')
+  return error.message.replace(/^The image \S+ could not be pulled: /, '').replace(/\.$/, '')
 }
 
 /** Checks the credentials before a long build. Throws `registry.refused` or `registry.unreachable`. */
